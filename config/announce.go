@@ -1,7 +1,7 @@
 package config
 
-// ClientHostname returns the name by which clients should reach this node, or "" if they use the address that other
-// nodes use.
+// ClientHostname returns the host name that clients should use for this node, or "" if they should use the same address
+// as other nodes.
 func (c *Config) ClientHostname() string {
 	if c.endpointType != "hostname" {
 		return ""
@@ -9,7 +9,8 @@ func (c *Config) ClientHostname() string {
 	return c.announceHostname
 }
 
-// warnOfEndpoints reports settings for the announced host name that have no effect. Redis starts with them, too.
+// warnOfEndpoints warns about host name announcement settings that have no effect. They are not errors, because Redis
+// starts with them too.
 func (l *loader) warnOfEndpoints() {
 	switch c := l.config; {
 	case c.endpointType == "unknown-endpoint":

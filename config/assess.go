@@ -7,7 +7,7 @@ import (
 
 const assessPassword = "Set REDISCLI_AUTH to pass a password."
 
-// addAssess takes the flag --assess. Its faults do not show the value, which may have a password.
+// addAssess parses the --assess flag. Its errors do not show the value, which may contain a password.
 func (f *flagList) addAssess(words []string) {
 	if len(words) != 1 || words[0] == "" || f.assess != "" {
 		const want = "expected one RDB file, or one URL such as redis://user@host:6379. " + assessPassword
@@ -17,12 +17,12 @@ func (f *flagList) addAssess(words []string) {
 	f.assess = words[0]
 }
 
-// loadAssess ends the loading for --assess, whose only setting is the password. It takes the variable of redis-cli, and
-// ignores those of Duva, so that the password of a Duva on this machine is not sent to another server.
+// loadAssess finishes loading for --assess, whose only setting is the password. It reads redis-cli's environment
+// variable and ignores Duva's own, so that a local Duva's password is never sent to another server.
 func (l *loader) loadAssess(f flagList, inFlags []assignment, env []string) (*Config, error) {
 	otherTool := f.init != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil
 	otherSetting := slices.ContainsFunc(inFlags, func(a assignment) bool { return canonical(a.name) != "requirepass" })
-	// A stray argument may be the password after the -a of redis-cli, so its fault is not shown.
+	// A stray argument may be a password that follows redis-cli's -a, so don't show its error.
 	isStray := func(f Fault) bool { return f.Setting == "argument" }
 	if otherTool || otherSetting || slices.ContainsFunc(l.faults, isStray) || f.file != "" || f.state != "" {
 		const want = "the only other flag allowed is --requirepass-file; put everything else in the URL, as in " +

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Backup has the settings of scheduled backups. A location is a directory or s3://bucket/prefix, and "" means none.
+// Backup holds the settings for scheduled backups. A location is a directory, s3://bucket/prefix, or "" for none.
 type Backup struct {
 	To             string
 	Every          time.Duration
@@ -17,18 +17,18 @@ type Backup struct {
 	RestoreFrom    string // may end with the name of an RDB file
 }
 
-// S3 has the settings for locations in buckets.
+// S3 holds the settings for s3:// locations.
 type S3 struct {
 	Endpoint        string
 	Region          string
-	CredentialsFile string // "": the key is in the environment
-	CACertFile      string // "": the authorities of the system
+	CredentialsFile string // "" reads the credentials from the environment
+	CACertFile      string // "" uses the system's CAs
 	SSE             string // the server-side encryption to request; "" leaves it to the bucket
 	SSEKMSKeyID     string // "" selects the AWS managed key
 }
 
 var (
-	schemePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+]+:`) // one letter would be a drive of Windows
+	schemePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+]+:`) // a single letter would be a Windows drive
 	bucketPattern = regexp.MustCompile(`^s3://(\w[\w.-]*)((?:/[^?[:cntrl:]]*)?)$`)
 	regionPattern = regexp.MustCompile(`^[\w.-]+$`)
 	kmsKeyPattern = regexp.MustCompile(`^[[:graph:]]*$`) // it is sent in an HTTP header
@@ -39,7 +39,8 @@ var (
 		"https://s3.eu-west-1.amazonaws.com")
 )
 
-// Locate returns the URL of a location's bucket, or nil for a directory. The prefix is "" or ends with a slash.
+// Locate returns the URL of a location's bucket, or nil if the location is a directory. The prefix is "" or ends with a
+// slash.
 func (s S3) Locate(location string) (bucket *url.URL, prefix string, err error) {
 	if !schemePattern.MatchString(location) {
 		return nil, "", nil
@@ -60,11 +61,11 @@ func (s S3) Locate(location string) (bucket *url.URL, prefix string, err error) 
 	return bucket, strings.TrimLeft(path.Clean("/"+parts[2])+"/", "/"), nil
 }
 
-// backupFaults returns the faults of the settings for backups.
+// backupFaults validates the backup settings.
 func (c *Config) backupFaults() (all []Fault) {
 	add := func(setting, value, problem string) {
 		if strings.ContainsAny(value, "@?") {
-			value = "(hidden)" // it may have a key
+			value = "(hidden)" // it may contain credentials
 		}
 		all = append(all, Fault{Setting: setting, Value: value, Problem: problem})
 	}

@@ -1,6 +1,7 @@
 package config
 
-// The values of dump-format. Redis and Valkey store the deadlines of fields in different forms, and neither loads that of the other.
+// The values of dump-format. Redis and Valkey store hash field TTLs in different formats, and neither can load the
+// other's.
 const (
 	FormatRedis  = "redis"
 	FormatValkey = "valkey"

@@ -8,17 +8,17 @@ import (
 const (
 	minReplicas = "min-replicas-to-write"
 
-	// fencingReplicas is more than the highest replication-factor, so no write can ever have so many replicas.
+	// fencingReplicas exceeds the maximum replication-factor, so no write can ever reach that many replicas.
 	fencingReplicas = 10
 )
 
 // RefusesWrites reports whether min-replicas-to-write stops all writes.
 func (c *Config) RefusesWrites() bool { return c.MinReplicas >= fencingReplicas }
 
-// IsMinReplicas reports whether a name is one of those of min-replicas-to-write.
+// IsMinReplicas reports whether name is min-replicas-to-write or an alias for it.
 func IsMinReplicas(name string) bool { return lookup(name) == lookup(minReplicas) }
 
-// unkeptReplicas refuses a min-replicas-to-write that promises more replicas than a write waits for.
+// unkeptReplicas rejects a min-replicas-to-write that promises more replicas than a write actually waits for.
 func (c *Config) unkeptReplicas() []Fault {
 	if c.MinReplicas == 0 || c.RefusesWrites() || c.Member() && c.MinReplicas <= (c.ReplicationFactor-1)/2 {
 		return nil

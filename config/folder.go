@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// A settings file that begins with "relative-to file" can be moved together with the files that it names. The relative
-// names of the files that the server reads begin at the folder of the settings file then, and not at dir. So does dir
-// itself, unless a flag or variable gives it, or the systemd unit passes --state-dir.
+// A configuration file that begins with "relative-to file" can be moved together with the files that it refers to.
+// Relative paths of files that the server reads are then resolved against the configuration file's directory rather
+// than against dir. So is dir itself, unless it comes from a flag or environment variable, or the systemd unit passes
+// --state-dir.
 //
-// Like include, the line is no setting: it says how to read the others.
+// Like include, this line is a directive rather than a setting: it says how to read the other lines.
 const relativeTo = "relative-to"
 
-// enterFolder takes the line relative-to.
+// enterFolder handles the relative-to line.
 func (r *fileReader) enterFolder(a assignment) {
 	if !slices.Equal(a.words, []string{"file"}) || r.main == "" || r.files > 1 || len(r.result) > 0 {
 		const want = `it must read "relative-to file" and come first in the main configuration file`
@@ -23,7 +24,7 @@ func (r *fileReader) enterFolder(a assignment) {
 	r.folder = filepath.Dir(r.main)
 }
 
-// Folder returns the directory of the settings file if that has the line relative-to, and otherwise "".
+// Folder returns the configuration file's directory if the file has a relative-to line, and "" otherwise.
 func (c *Config) Folder() string {
 	if !c.inFolder {
 		return ""
@@ -31,7 +32,7 @@ func (c *Config) Folder() string {
 	return filepath.Dir(c.File)
 }
 
-// ResolvePaths puts Folder before the relative names that begin there. The caller makes File absolute first.
+// ResolvePaths prepends Folder to the paths that are relative to it. The caller must make File absolute first.
 func (c *Config) ResolvePaths() {
 	folder := c.Folder()
 	if !c.places.outside[lookup("dir")] && c.StateDir == "" {
@@ -45,7 +46,7 @@ func (c *Config) ResolvePaths() {
 	}
 }
 
-// below returns the path of a name that begins at a folder. An empty folder leaves the name unchanged.
+// below resolves name against folder. An empty folder leaves the name unchanged.
 func below(folder, name string) string {
 	if folder == "" || name == "" || filepath.IsAbs(name) {
 		return name

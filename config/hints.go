@@ -47,7 +47,7 @@ func flagHint(name string) string {
 	return "did you mean --" + meant + "?"
 }
 
-// strayProblem explains an argument that is neither a flag nor the value of one.
+// strayProblem explains an argument that is neither a flag nor a flag's value.
 func strayProblem(arg string) string {
 	if name, dashed := strings.CutPrefix(arg, "-"); dashed && strings.Trim(name, "-") != "" {
 		return "flags begin with two dashes; " + flagHint(leadingName(name))
@@ -55,8 +55,8 @@ func strayProblem(arg string) string {
 	return "expected a flag such as --port 7000; only the first argument can be a configuration file"
 }
 
-// fileProblem explains why a configuration file cannot be read. Duva has no subcommands, so it takes the word in
-// "duva help" for the name of a file.
+// fileProblem explains why a configuration file cannot be read. Duva has no subcommands, so it treats the word in "duva
+// help" as a file name.
 func fileProblem(name, source string, err error) string {
 	if withName, ok := errors.AsType[*fs.PathError](err); ok {
 		err = withName.Err
@@ -78,7 +78,7 @@ func fileProblem(name, source string, err error) string {
 		"to start a server, duva --do COMMAND to send a command, or duva -h for help"
 }
 
-// valueHint returns advice on a wrong value, or "". It repeats no part of a value that may be a secret.
+// valueHint returns advice about an invalid value, or "". It never echoes any part of a value that may be a secret.
 func (s *Setting) valueHint(value string) string {
 	words := strings.Fields(value)
 	switch {
@@ -128,13 +128,13 @@ func meantPolicy(text string, policies []string) (meant string) {
 // looseSize matches the sizes that other programs accept, such as 1.5gb, 1GiB, 512Mi and 2 GB.
 var looseSize = regexp.MustCompile(`^(\d*\.?\d+) ?([kmgt])i?b?$`)
 
-// meantSize returns such a size as Duva spells it, or "".
+// meantSize converts a size that matches looseSize to Duva's syntax. It returns "" for anything else.
 func meantSize(text string) string {
 	parts := looseSize.FindStringSubmatch(strings.ToLower(text))
 	if parts == nil {
 		return ""
 	}
-	number, _ := strconv.ParseFloat(parts[1], 64) // the pattern has checked it
+	number, _ := strconv.ParseFloat(parts[1], 64) // already validated by looseSize
 	bytes := math.Ldexp(number, 10*(1+strings.Index("kmgt", parts[2])))
 	if bytes >= math.MaxInt64 {
 		return ""

@@ -2,13 +2,13 @@ package config
 
 import "strings"
 
-// Image is the container image in which the program runs. It is empty outside of them.
+// Image identifies the container image that the program runs in. It is empty outside Duva's images.
 type Image string
 
-// The images name themselves in imageVariable.
+// Each image sets imageVariable to one of these values.
 const (
 	plainImage   Image = "plain"   // starts as an unprivileged user
-	ComposeImage Image = "compose" // starts as root to take over its volume, like the image of Redis
+	ComposeImage Image = "compose" // starts as root to take ownership of its volume, like the Redis image
 )
 
 const imageVariable = "DUVA_CONTAINER"
@@ -17,7 +17,7 @@ const imageVariable = "DUVA_CONTAINER"
 const ProtectedInContainer = "If only trusted clients can reach this container, give it the environment variable " +
 	"DUVA_PROTECTED_MODE=no. Otherwise set a password with DUVA_REQUIREPASS."
 
-// enterImage sets the image and its defaults, and returns the other variables.
+// enterImage detects the image and applies its defaults. It returns the remaining environment variables.
 func (c *Config) enterImage(env []string) (others []string) {
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
@@ -28,7 +28,8 @@ func (c *Config) enterImage(env []string) (others []string) {
 		}
 	}
 	if c.Image == ComposeImage {
-		// DUVA_BIND would override a redis.conf, and expose a server that its file keeps to one address.
+		// Set this as a default. DUVA_BIND would override a redis.conf, and expose a server that the file restricts to
+		// one address.
 		c.Bind = []string{"*", "-::*"}
 	}
 	return others

@@ -8,14 +8,16 @@ import (
 	"strings"
 )
 
-// Files gives LoadFrom access to files. Relative names begin at the directory in which the program was started.
+// Files gives LoadFrom access to files. Relative paths are resolved against the directory in which the program was
+// started.
 type Files struct {
 	Read func(name string) ([]byte, error)      // like os.ReadFile
-	Glob func(pattern string) ([]string, error) // like filepath.Glob; nil: a pattern is the name of a single file
+	Glob func(pattern string) ([]string, error) // like filepath.Glob; if nil, patterns are literal file names
 }
 
-// include reads the files of an include line or flag. As in Redis, a relative name begins at the setting dir if an earlier line has
-// given it, and a pattern may match no file. If dir has no such file, the name begins at the working directory.
+// include reads the files of an include line or flag. As in Redis, a relative path is resolved against the dir setting
+// if an earlier line set it, and a pattern may match no files. If dir has no such file, the path is resolved against
+// the working directory.
 func (r *fileReader) include(words []string, source string) {
 	if len(words) != 1 || words[0] == "" {
 		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source,
@@ -40,7 +42,7 @@ func (r *fileReader) include(words []string, source string) {
 	r.depth--
 }
 
-// exists reports whether there is a file with a name, or one that matches it.
+// exists reports whether the named file exists or, for a pattern, whether any file matches.
 func (r *fileReader) exists(name string) bool {
 	if r.isPattern(name) {
 		names, _ := r.expand(name)
@@ -54,8 +56,8 @@ func (r *fileReader) isPattern(name string) bool {
 	return r.glob != nil && strings.ContainsAny(name, "*?[")
 }
 
-// expand returns the files that a name stands for, in the order of their names. As in a shell, a wildcard does not match hidden files,
-// which editors leave behind.
+// expand returns the files that a name or pattern refers to, sorted by name. As in a shell, a wildcard does not match
+// hidden files, such as those that editors leave behind.
 func (r *fileReader) expand(name string) ([]string, error) {
 	if !r.isPattern(name) {
 		return []string{name}, nil
@@ -63,7 +65,7 @@ func (r *fileReader) expand(name string) ([]string, error) {
 	if _, err := r.read(name); err == nil {
 		return []string{name}, nil
 	}
-	// Glob ignores a directory that it may not read, whose files may have the password.
+	// Glob silently ignores an unreadable directory, whose files may contain the password.
 	if dir := path.Dir(name); !r.isPattern(dir) {
 		if _, err := r.read(dir); errors.Is(err, fs.ErrPermission) {
 			return nil, err
@@ -77,7 +79,7 @@ func (r *fileReader) expand(name string) ([]string, error) {
 	return names, err
 }
 
-// flags returns the flags, with the lines of the included files in the place of each --include.
+// flags returns the flags, with each --include replaced by the lines of the included files.
 func (r *fileReader) flags(all []assignment) []assignment {
 	r.result, r.main, r.folder = nil, "", ""
 	for _, a := range all {

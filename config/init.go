@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// Init has the flag --init, and the settings that come with it.
+// Init holds the --init flag and the settings passed along with it.
 type Init struct {
 	Dir string
 
-	// Lines has the other flags as lines of a settings file, with the main names of their settings.
+	// Lines holds the other flags as configuration file lines, using each setting's canonical name.
 	Lines []Pair
 }
 
-// addInit takes the flag --init.
+// addInit parses the --init flag.
 func (f *flagList) addInit(words []string) {
 	if len(words) != 1 || words[0] == "" || f.init != "" {
 		f.faults = append(f.faults, Fault{"init", strings.Join(words, " "), "flag --init",
@@ -24,8 +24,8 @@ func (f *flagList) addInit(words []string) {
 	f.init = words[0]
 }
 
-// loadInit ends the loading for --init. It ignores the environment, which the nodes will not have. It checks only the
-// single values, because the flags are not the whole settings of any node.
+// loadInit finishes loading for --init. It ignores the environment, which the nodes will not have. It validates only
+// individual values, because the flags are not any node's complete configuration.
 func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 	if f.file != "" || f.state != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil {
 		const want = "--init can only be combined with settings; pass them as flags, or with --include FILE"
@@ -37,7 +37,7 @@ func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 		}
 	}
 	l.apply(inFlags, func(a assignment) {
-		if a.name != "tls-names" { // it is no setting of a server, and only goes into Lines
+		if a.name != "tls-names" { // tls-names is not a server setting, and only goes into Lines
 			l.unknownFlag(a)
 		}
 	})
@@ -60,16 +60,16 @@ func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 
 var withoutPort = regexp.MustCompile(`^([^:@]+|\[.*\])(@\d+)?$`)
 
-// withPorts adds the default port to the addresses of join that have none.
+// withPorts adds the default port to join addresses that have none.
 func withPorts(words []string) []string {
-	if _, err := parseTargets(words); err == nil { // the port may be a word of its own
+	if _, err := parseTargets(words); err == nil { // the port may be a separate word
 		return words
 	}
 	complete := func(target string) string { return withoutPort.ReplaceAllString(target, "${1}:6379${2}") }
 	return []string{join(strings.Split(strings.Join(words, ","), ","), ",", complete)}
 }
 
-// asWord returns a text as one word of a settings file, in quotes only if it needs them.
+// asWord formats text as a single word in a configuration file, quoting it only if necessary.
 func asWord(text string) string {
 	if words, _ := splitWords(text); slices.Equal(words, []string{text}) && quoted(text) == `"`+text+`"` {
 		return text

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Dependency is one option depends of an origin. It says which keys a changed row of a table outdates:
+// Dependency is one of an origin's depends options. It says which keys are invalidated when a row of a table changes:
 //
-//	t                 all keys of the line
-//	t(a,b)            the keys whose stars are these columns of the old or the new row
-//	t(a) SELECT ...   the keys whose stars the query returns, with these columns as $1, $2, ...
+//	t                 all of the origin's keys
+//	t(a,b)            the keys whose wildcards equal these columns of the old or the new row
+//	t(a) SELECT ...   the keys whose wildcards the query returns, with these columns as $1, $2, ...
 //
-// The Table "auto" without columns stands for the dependencies that a driver derives, unless there is such a table.
+// A Table of "auto" without columns asks the driver to derive the dependencies, unless a table has that name.
 type Dependency struct {
 	Table   string   // as in SQL, so it may have a schema and quotes
 	Columns []string // as the database spells them, without quotes
@@ -23,10 +23,10 @@ type Dependency struct {
 }
 
 const (
-	maxRows   = 1_000_000 // in one value
+	maxRows   = 1_000_000 // rows in one value
 	maxVerify = 10_000    // keys per second
 
-	minLag        = 2 * time.Second // the progress of the changes is measured once a second
+	minLag        = 2 * time.Second // replication progress is measured only once a second
 	defaultLag    = 5 * time.Second // with follow log
 	defaultVerify = 1               // with follow log
 )
@@ -73,7 +73,7 @@ func columnNames(list string) []string {
 // collects reports whether each row of the query is an element of a container.
 func (o *Origin) collects() bool { return o.As == "list" || o.As == "set" || o.As == "zset" }
 
-// checkDatabaseOptions returns the problems of the options that shape the values of a database and keep them fresh.
+// checkDatabaseOptions validates the options that control how values are built from an SQL database and kept fresh.
 func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 	needsFollow := o.Depends != nil || o.Lag > 0 || o.Verify > 0
 	if !o.Counts() {
@@ -113,7 +113,8 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 	return problems
 }
 
-// check compares the columns with the stars of the pattern or the parameters of the query.
+// check verifies that the columns match the pattern's wildcards or the query's parameters. It returns what was
+// expected, or "".
 func (d Dependency) check(stars int) (want string) {
 	switch {
 	case d.Columns == nil:

@@ -11,7 +11,7 @@ import (
 	"duva/config/pgurl"
 )
 
-// translateURLs converts the URLs from the forms of other libraries, and returns their problems.
+// translateURLs converts the origin's URLs from the formats of other libraries, and returns any problems.
 func (o *Origin) translateURLs() (problems []string) {
 	for _, u := range []*string{&o.URL, &o.FollowURL} {
 		o.urlWarnings = append(o.urlWarnings, URLWarnings(*u)...)
@@ -26,17 +26,18 @@ func (o *Origin) translateURLs() (problems []string) {
 	return problems
 }
 
-// These match a string, a quoted name, a comment or a word. Only a word can be a parameter.
+// These patterns match one SQL token: a string, a quoted identifier, a comment or a word. Only a word can be a
+// parameter.
 var (
 	postgresToken = regexp.MustCompile(`(?s)[eE]'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|\$\$.*?\$\$|/\*.*?\*/|--[^\n]*|[\w$]+`)
 	mysqlToken    = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|/\*.*?\*/|` +
 		`(?:#|--\s)[^\n]*|[\w$]+`)
 )
 
-// parameterName matches the name of a parameter. Any other text may be a part of a password.
+// parameterName matches a name=value pair whose name is safe to show. Anything else may be part of a password.
 var parameterName = regexp.MustCompile(`^[\w.-]{1,40}=[^@]*$`)
 
-// URLWarnings returns a sentence for each parameter without effect in the URL of a Redis or an SQL database.
+// URLWarnings returns a warning for each parameter that has no effect in a Redis or SQL database URL.
 func URLWarnings(address string) (warnings []string) {
 	const format = "the parameter %s of the URL has no effect: %s"
 	for _, name := range pgurl.Unused(address) {
@@ -68,7 +69,7 @@ func URLWarnings(address string) (warnings []string) {
 	return warnings
 }
 
-// warnOfOrigins warns of lines that are valid, but cannot do what their writer means.
+// warnOfOrigins warns about origins that are valid but cannot do what their author intended.
 func (l *loader) warnOfOrigins() {
 	for i := range l.config.Origins {
 		o := &l.config.Origins[i]
@@ -79,7 +80,8 @@ func (l *loader) warnOfOrigins() {
 		for _, s := range []struct {
 			option, sql string
 			parameters  int
-		}{{"get", o.Get, stars}, {"set", o.Set, stars + 2}, {"del", o.Del, stars}} { // set has a value and a deadline
+			// set also takes value and deadline
+		}{{"get", o.Get, stars}, {"set", o.Set, stars + 2}, {"del", o.Del, stars}} {
 			if p := o.quotedParameter(s.sql, s.parameters); p != "" {
 				l.warn("origin %s: %s does not use its parameter %s, which appears only in quotes or a comment: write "+
 					"name = %[3]s, not name = '%[3]s'", o.Pattern, s.option, p)
@@ -88,7 +90,7 @@ func (l *loader) warnOfOrigins() {
 	}
 }
 
-// quotedParameter returns the first parameter that a statement has only as plain text, or "".
+// quotedParameter returns the first parameter that appears in sql only inside quotes or comments, or "".
 func (o *Origin) quotedParameter(sql string, parameters int) string {
 	token := postgresToken
 	if strings.HasPrefix(strings.ToLower(o.URL), "mysql") {

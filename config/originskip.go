@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// This file limits the harm of a wrong line of a wrapped origin, which must not end the start.
+// This file limits the damage from an invalid continuation line of an origin, which must not prevent startup.
 
-const mostTypos = 2 // changed letters in the name of an option
+const mostTypos = 2 // edit distance up to which a word counts as a misspelled option
 
-// nearestOption returns the option of an origin that an unknown name may mean, or "".
+// nearestOption returns the origin option that an unknown name probably means, or "".
 func nearestOption(name string) (nearest string) {
 	if resemblesColumns(name) {
 		return "columns"
@@ -25,7 +25,7 @@ func nearestOption(name string) (nearest string) {
 	return nearest
 }
 
-// optionHint says what should stand in the place of an unknown name. It does not repeat the name, which may be secret.
+// optionHint suggests a replacement for an unknown option name. It does not echo the name, which may be a secret.
 func optionHint(name string) string {
 	if near := nearestOption(name); near != "" {
 		return "did you mean " + near + "?"
@@ -39,8 +39,9 @@ func resemblesColumns(word string) bool {
 	return word == "cols" || distance(word, "columns") <= mostTypos
 }
 
-// meantColumns returns the value for the option columns that a wrong line has, or "". The list ends at a comment or at
-// the next option. If it has a word that is no column, the origin refuses all loads, so it never serves too much.
+// meantColumns extracts the value of the columns option from an invalid line, or returns "". The list ends at a comment
+// or at the next option. If it picks up a word that is not a column, the origin refuses all loads, so it never exposes
+// too much.
 func meantColumns(words []string) string {
 	if comment := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "#") }); comment >= 0 {
 		words = words[:comment]
@@ -63,15 +64,15 @@ func meantColumns(words []string) string {
 	return strings.Join(names, ",")
 }
 
-// skippedLine describes a line that is not joined to the origin above it.
+// skippedLine describes a continuation line that was not joined to the origin above it.
 type skippedLine struct {
-	origin  []string // the words of the origin without it
+	origin  []string // the origin's words, without the skipped line
 	problem string
 }
 
-// warning names the origin, and says what it does without the line at source.
+// warning identifies the origin, and explains how it behaves without the line at source.
 func (s *skippedLine) warning(source string) string {
-	o, _ := parseOrigin(s.origin) // a wrong origin gets a fault of its own
+	o, _ := parseOrigin(s.origin) // an invalid origin is reported separately
 	text := fmt.Sprintf("origin %s ignores an invalid line (%s): %s", withoutPassword(s.origin[0]), source, s.problem)
 	switch {
 	case o.Columns != nil:

@@ -7,36 +7,37 @@ import (
 	"strings"
 )
 
-// An origin may continue on the next lines of a file:
+// An origin may be continued on the following lines of a file:
 //
 //	origin user:* postgres://db/shop table users
 //	    columns id,name
 //	    write through
 //
-// Earlier releases skipped such lines, and their files must still start. So a further line that would make a valid
-// origin wrong is skipped with a warning. Only its list of columns still counts, because that hides the other ones.
+// Earlier releases skipped such lines, and files written for them must still work. So a continuation line that would
+// make a valid origin invalid is skipped with a warning. Its list of columns still applies, because that hides the
+// other columns.
 
-// fileLine is a line of a settings file.
+// fileLine is a line of a configuration file.
 type fileLine struct {
 	number int
 	text   string
 	wrap   wrapping
 }
 
-// wrapping describes the part that a line has in a wrapped origin.
+// wrapping describes a line's role in an origin that spans several lines.
 type wrapping struct {
-	skipped  *skippedLine // nil: it is no wrong line of an origin
-	ttl      string       // the value of an origin's last further line that has only ttl
-	ttlLine  int          // the number of that line
-	unlogged []string     // the words of an origin without those further lines that need a log; nil: it has none
-	strayTTL bool         // it is a ttl of the server that looks like an option of the origin above
+	skipped  *skippedLine // non-nil if this is an invalid continuation line
+	ttl      string       // the value of the origin's last continuation line that has only ttl
+	ttlLine  int          // that line's number
+	unlogged []string     // the origin's words without the lines that need a log; nil if none does
+	strayTTL bool         // this is the server's ttl, but looks like an option of the origin above
 
-	// times are the wrong further lines that have only ttl or timeout, by their numbers. They have become comments,
-	// because the server has settings with these names.
+	// times holds the invalid continuation lines that have only ttl or timeout, by line number. They are turned into
+	// comments, because they would otherwise be read as the server settings with the same names.
 	times map[int]*skippedLine
 }
 
-// unwrap returns the lines of a file, with each origin in one line.
+// unwrap splits a file into lines, joining each origin's continuation lines into one.
 func unwrap(text string) (lines []fileLine) {
 	for line := range strings.Lines(text) {
 		lines = append(lines, fileLine{number: len(lines) + 1, text: line})
@@ -49,7 +50,7 @@ func unwrap(text string) (lines []fileLine) {
 	return slices.DeleteFunc(lines, func(l fileLine) bool { return l.text == "" })
 }
 
-// words returns the words of a line without a final backslash, or nil for a comment or unbalanced quotes.
+// words returns a line's words without any trailing backslash, or nil for a comment or unbalanced quotes.
 func (l *fileLine) words() []string {
 	text := strings.TrimSpace(l.text)
 	words, ok := splitWords(strings.TrimSuffix(text, ` \`))
@@ -63,12 +64,12 @@ func (l *fileLine) indent() int { return len(l.text) - len(strings.TrimLeft(l.te
 
 func isOriginOption(name string) bool { return originOptions[strings.ToLower(name)] != nil }
 
-// isTime reports whether a line has only ttl or timeout, which are options of origins and settings of the server.
+// isTime reports whether a line has only ttl or timeout, which are both origin options and server settings.
 func isTime(words []string) bool {
 	return len(words) == 2 && isOriginOption(words[0]) && lookup(words[0]) != nil
 }
 
-// timeProblem returns the reason why the words of such a line are no option, or "".
+// timeProblem explains why a ttl or timeout line is not a valid origin option, or returns "" if it is.
 func timeProblem(words []string) string {
 	name := canonical(words[0])
 	if want := originOptions[name](new(Origin), words[1]); want != "" {
@@ -77,10 +78,10 @@ func timeProblem(words []string) string {
 	return ""
 }
 
-// continuesOrigin reports whether a further line of an origin may begin with a word.
+// continuesOrigin reports whether word can start an origin's continuation line.
 func continuesOrigin(word string) bool { return isOriginOption(word) || strings.Contains(word, "://") }
 
-// continuations returns those of the next lines that belong to the origin in l.
+// continuations returns the lines in next that belong to the origin in l.
 func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 	last, amongSettings := l, false
 	for i := range next {
@@ -107,14 +108,14 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 			more = append(more, last)
 		case !marked:
 			return more
-		default: // this file indents the settings of the server, too
+		default: // this file also indents server settings
 			amongSettings = true
 		}
 	}
 	return more
 }
 
-// absorb moves further lines into the origin in l, and empties them.
+// absorb joins continuation lines to the origin in l, and empties the lines that it has joined.
 func (l *fileLine) absorb(more []*fileLine) {
 	if len(more) == 0 {
 		return
@@ -143,10 +144,11 @@ func (l *fileLine) absorb(more []*fileLine) {
 	}
 }
 
-// unknownWord does not repeat the word, which may be the rest of a secret.
+// unknownWord does not echo the word, which may be the rest of a secret.
 const unknownWord = "its first word is neither an origin option nor a setting"
 
-// joinLines returns the words of an origin, and the problems of the lines that it has left out.
+// joinLines returns an origin's words including its continuation lines, and the problem with each line that it skipped.
+// If logged is false, it also skips lines that need a write-ahead log.
 func joinLines(first []string, more []*fileLine, logged bool) (words []string, refused map[*fileLine]string) {
 	problem := func(words []string) string {
 		origins, err := parseOrigins(words)
@@ -194,7 +196,7 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 	return words, refused
 }
 
-// skipWrappedBehind takes a write behind on a further line from each origin of a server without a log.
+// skipWrappedBehind removes `write behind` from origins that have it on a continuation line, if the server has no log.
 func (l *loader) skipWrappedBehind(all []assignment) {
 	c := l.config
 	reason := needsLog
@@ -208,14 +210,15 @@ func (l *loader) skipWrappedBehind(all []assignment) {
 			continue
 		}
 		if i := slices.IndexFunc(c.Origins, func(o Origin) bool { return slices.Equal(o.words, a.words) }); i >= 0 {
-			c.Origins[i], _ = parseOrigin(a.wrap.unlogged) // joinLines has checked them
+			c.Origins[i], _ = parseOrigin(a.wrap.unlogged) // already validated by joinLines
 			l.warn("origin %s (%s) will not receive writes, because %s", c.Origins[i].Pattern, a.source, reason)
 		}
 	}
 }
 
-// reclaimTTL takes the last indented ttl from its origin if the server cannot start without it. In earlier releases
-// such a line was always the setting of the server. It warns of the wrong times that it leaves to their origins.
+// reclaimTTL reassigns the last indented ttl from its origin to the server, if the server cannot start without it.
+// Earlier releases always read such a line as the server setting. It also warns about the invalid ttl and timeout lines
+// that remain with their origins.
 func (l *loader) reclaimTTL(all []assignment) {
 	defer l.warnOfTimes(all)
 	c := l.config
@@ -223,7 +226,7 @@ func (l *loader) reclaimTTL(all []assignment) {
 		return
 	}
 	for _, a := range slices.Backward(all) {
-		if canonical(a.name) == "ttl" { // it overrides the earlier lines
+		if canonical(a.name) == "ttl" { // a server ttl overrides all earlier lines
 			return
 		}
 		if a.wrap.ttl == "" {
@@ -234,7 +237,7 @@ func (l *loader) reclaimTTL(all []assignment) {
 		delete(a.wrap.times, a.wrap.ttlLine)
 		for i, o := range c.Origins {
 			if joined && (slices.Equal(o.words, a.words) || slices.Equal(o.words, a.wrap.unlogged)) {
-				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option needs it
+				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option requires ttl
 			}
 		}
 		l.warn("the ttl below origin %s (%s) applies to the server instead of the origin, because hf requires a "+
@@ -244,7 +247,7 @@ func (l *loader) reclaimTTL(all []assignment) {
 	}
 }
 
-// warnOfTimes warns of the lines in wrapping.times, and of those with wrapping.strayTTL.
+// warnOfTimes warns about the lines in wrapping.times, and about those marked with wrapping.strayTTL.
 func (l *loader) warnOfTimes(all []assignment) {
 	for _, a := range all {
 		if a.wrap.strayTTL {
@@ -260,7 +263,7 @@ func (l *loader) warnOfTimes(all []assignment) {
 	}
 }
 
-// withoutTTL returns the words of a valid origin without that option.
+// withoutTTL returns a valid origin's words without the ttl option.
 func withoutTTL(words []string) []string {
 	kept := slices.Clone(words[:2])
 	for option := range slices.Chunk(words[2:], 2) {
@@ -271,7 +274,8 @@ func withoutTTL(words []string) []string {
 	return kept
 }
 
-// joinOptions adds each line of a variable that begins with an option, and not with a pattern and a URL, to the last.
+// joinOptions joins the continuation lines in an environment variable. A line that starts with an option, rather than a
+// pattern and a URL, is appended to the previous one.
 func joinOptions(lines [][]string) (joined [][]string) {
 	for _, words := range lines {
 		last := len(joined) - 1

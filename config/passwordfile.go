@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// passwordFile is the line or flag that gives requirepass in a file, as DUVA_REQUIREPASS_FILE does.
+// passwordFile is the line or flag that reads requirepass from a file, like DUVA_REQUIREPASS_FILE.
 const passwordFile = "requirepass-file"
 
-// readPasswords replaces each requirepass-file by the assignment of its content.
+// readPasswords replaces each requirepass-file with an assignment of the file's contents to requirepass.
 func (l *loader) readPasswords(all []assignment, readFile func(string) ([]byte, error)) (result []assignment) {
 	for _, a := range all {
 		ok := true
@@ -23,7 +23,8 @@ func (l *loader) readPasswords(all []assignment, readFile func(string) ([]byte, 
 	return result
 }
 
-// readSecret turns the assignment of a file's name into that of its content to a setting. After a fault, ok is false.
+// readSecret reads the file that a refers to, and returns an assignment of its contents to s. On failure it records a
+// Fault and returns false.
 func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]byte, error)) (_ assignment, ok bool) {
 	if len(a.words) != 1 {
 		l.refuse(s, "", a.source, "expected the path of one file that contains the secret")
@@ -48,8 +49,8 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	return a, true
 }
 
-// unreadSecret returns the fault of a file that cannot be read. It hides a name that may be the secret itself. In a
-// settings file, that may also be an absolute one: see relativeTo.
+// unreadSecret returns the Fault for a secret file that cannot be read. It hides the path if that might be the secret
+// itself. In a configuration file, even an absolute path might be; see relativeTo.
 func unreadSecret(s *Setting, a assignment, err error) Fault {
 	const problem = "cannot read the file: "
 	file := a.words[0]
@@ -63,7 +64,7 @@ func unreadSecret(s *Setting, a assignment, err error) Fault {
 		problem + err.Error() + "; expected the path of a file that contains the secret"}
 }
 
-// warnOfCopiedPassword warns of a requirepass in a rewritten settings file that the password file overrides.
+// warnOfCopiedPassword warns if a rewritten configuration file contains a requirepass that the password file overrides.
 func (l *loader) warnOfCopiedPassword(inFile []assignment) {
 	for _, a := range inFile {
 		if l.config.PasswordFile != "" && canonical(a.name) == "requirepass" && a.file == "" && !a.included {
@@ -73,7 +74,7 @@ func (l *loader) warnOfCopiedPassword(inFile []assignment) {
 	}
 }
 
-// ReadPassword returns the password that PasswordFile has now.
+// ReadPassword returns the password that PasswordFile currently contains.
 func (c *Config) ReadPassword(readFile func(name string) ([]byte, error)) (string, error) {
 	text, err := readFile(c.PasswordFile)
 	if err != nil {

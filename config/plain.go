@@ -13,7 +13,7 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// Marks at the start of a file in UTF-16.
+// Byte order marks at the start of a UTF-16 file.
 var (
 	littleMark = []byte{0xff, 0xfe}
 	bigMark    = []byte{0xfe, 0xff}
@@ -24,9 +24,9 @@ var (
 	rareLineEnds = strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
 )
 
-// PlainText returns the text of a file that a person has saved: in UTF-8, without byte order marks, and with \n at the ends of lines.
-// The file may be in UTF-16 if it begins with a byte order mark. Other bytes that are not UTF-8 stay as they are, because a password may
-// have any. The error names the line and the cause, and has nothing of the content.
+// PlainText normalizes a hand-edited text file to UTF-8, without byte order marks, and with \n line endings. The file
+// may be UTF-16 if it starts with a byte order mark. Otherwise, invalid UTF-8 is left unchanged, because a password may
+// contain any bytes. Errors give the line and the cause, but never any of the contents.
 func PlainText(data []byte) (string, error) {
 	text := string(data)
 	if order := utf16Order(data); order != nil {
@@ -49,13 +49,13 @@ func PlainText(data []byte) (string, error) {
 		return "", fmt.Errorf("line %d has zero bytes, as UTF-32 has, or UTF-16 without a byte order mark: save it as UTF-8", line)
 	}
 	var plain strings.Builder
-	for line := range strings.Lines(text) { // files that were joined with cat have further marks
+	for line := range strings.Lines(text) { // concatenated files have several marks
 		plain.WriteString(strings.TrimLeft(line, byteOrderMark))
 	}
 	return plain.String(), nil
 }
 
-// utf16Order returns the byte order that the mark at the start of data announces, or nil.
+// utf16Order returns the byte order indicated by the byte order mark at the start of data, or nil.
 func utf16Order(data []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(data, littleMark):
@@ -66,8 +66,8 @@ func utf16Order(data []byte) binary.ByteOrder {
 	return nil
 }
 
-// isAppendedASCII reports whether a line that was read as UTF-16 is really ASCII, which a shell has appended to the file. Each of its
-// characters then consists of two bytes of ASCII, and the last one has the line end.
+// isAppendedASCII reports whether a line that was decoded as UTF-16 is really ASCII that a shell appended to the file.
+// In that case each character consists of two ASCII bytes, and the last one contains the newline.
 func isAppendedASCII(line string) bool {
 	last, _ := utf8.DecodeLastRuneInString(line)
 	return (last>>8 == '\n' || last&0xff == '\n') && !strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
@@ -84,12 +84,12 @@ func lineWith(text string, has func(line string) bool) int {
 	return 0
 }
 
-// Invisible describes the first character of text that looks like a blank or like nothing, but is not an ASCII blank. It returns "" if
-// there is none. Text that is copied from a web page often has such characters.
+// Invisible describes the first non-ASCII character in text that looks like a space or is invisible, or returns "" if
+// there is none. Text copied from a web page often contains such characters.
 func Invisible(text string) string {
 	for i, r := range text {
 		switch {
-		case r == '\u00a0', r == utf8.RuneError && text[i] == 0xa0: // the byte is that of Latin-1
+		case r == '\u00a0', r == utf8.RuneError && text[i] == 0xa0: // 0xa0 is the Latin-1 encoding
 			return "a no-break space (U+00A0)"
 		case r >= utf8.RuneSelf && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r)):
 			return fmt.Sprintf("an invisible character (%U)", r)
@@ -98,7 +98,7 @@ func Invisible(text string) string {
 	return ""
 }
 
-// passwordIn returns the password in a file, which has nothing else but line ends.
+// passwordIn returns the password in a file, which must contain nothing else except newlines.
 func passwordIn(data []byte) (string, error) {
 	text, err := PlainText(data)
 	if err != nil {
@@ -115,12 +115,14 @@ func passwordIn(data []byte) (string, error) {
 	return text, nil
 }
 
-// SecretIn returns the secret of a cluster in the content of its file. Files that differ only in their encoding, line ends, comments and
-// blanks around the lines give the same secret. Random bytes are a secret as they are. The result is empty if the file has no secret.
+// SecretIn extracts a cluster secret from the contents of its file. Files that differ only in encoding, line endings,
+// comments and whitespace around lines give the same secret. Binary data is used as is. The result is empty if the file
+// contains no secret.
 func SecretIn(data []byte) []byte {
 	data = bytes.TrimSpace(data)
 	whole := data
-	if bytes.HasPrefix(data, bigMark) && len(data)%2 != 0 && data[len(data)-1] == 0 { // TrimSpace has removed half of a line end
+	// TrimSpace removed half of a UTF-16 newline
+	if bytes.HasPrefix(data, bigMark) && len(data)%2 != 0 && data[len(data)-1] == 0 {
 		whole = data[:len(data)-1]
 	}
 	text, err := PlainText(whole)

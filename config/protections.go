@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// unkept says what happens without a setting of Redis that protects data. Such a setting must not end the start,
-// because servers of earlier releases run with it.
+// unkept explains the consequence of ignoring each unsupported Redis setting that protects data. These settings must
+// not prevent startup, because servers from earlier releases run with them.
 var unkept = map[string]string{
 	"cluster-replica-no-failover": "any voting replica can become the leader: remove this setting",
 	"import-mode":                 "keys still expire and are evicted: remove this setting, and use IMPORT",
 }
 
-// skipUnkeptReplicas resets a min-replicas-to-write that CONFIG SET would refuse. It warns unless min-replicas-max-lag
-// is 0, which turns the setting off in Redis, too.
+// skipUnkeptReplicas resets a min-replicas-to-write that CONFIG SET would reject. It warns unless min-replicas-max-lag
+// is 0, which disables the setting in Redis too.
 func (l *loader) skipUnkeptReplicas() {
 	for _, f := range l.config.unkeptReplicas() {
 		l.config.MinReplicas = 0
@@ -23,8 +23,8 @@ func (l *loader) skipUnkeptReplicas() {
 	}
 }
 
-// shutdownWords drops the words of shutdown-on-sigterm that change nothing here: a node always hands its shards over,
-// and keeps running if it cannot save.
+// shutdownWords drops the shutdown-on-sigterm options that have no effect in Duva, where a node always hands over its
+// shards, and keeps running if it cannot save.
 func shutdownWords(words []string) []string {
 	words = slices.DeleteFunc(strings.Fields(strings.ToLower(strings.Join(words, " "))), func(word string) bool {
 		return slices.Contains([]string{"default", "now", "force", "safe", "failover"}, word)

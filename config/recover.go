@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Recovery has the flags --recover, --from and --until.
+// Recovery holds the --recover, --from and --until flags.
 type Recovery struct {
 	Out   string    // the RDB file to write
 	From  []string  // the directories of stopped servers
-	Until time.Time // zero: all writes count
+	Until time.Time // zero includes all writes
 }
 
-// addRecovery takes one of these flags.
+// addRecovery parses --recover, --from or --until.
 func (f *flagList) addRecovery(name string, words []string) {
 	if f.recovery == nil {
 		f.recovery = new(Recovery)
@@ -22,7 +22,7 @@ func (f *flagList) addRecovery(name string, words []string) {
 	}
 }
 
-// set returns what it wants instead of a wrong value, or "".
+// set applies a flag. If the value is invalid, it returns what was expected, and otherwise "".
 func (r *Recovery) set(name string, words []string) (want string) {
 	value := strings.Join(words, " ")
 	switch name {
@@ -46,7 +46,7 @@ func (r *Recovery) set(name string, words []string) (want string) {
 	return ""
 }
 
-// checkRecovery adds a fault if the flags are incomplete, or ask for another task as well.
+// checkRecovery records a Fault if the recovery flags are incomplete, or are combined with another tool's flag.
 func (f *flagList) checkRecovery() {
 	r, want := f.recovery, ""
 	switch {

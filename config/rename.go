@@ -2,14 +2,14 @@ package config
 
 import ()
 
-// renames is the Kind of rename-command. As with Users, the lines of all sources add up. A new name is a secret, so
-// CONFIG does not know the setting, and no message shows one.
+// renames is the Kind of rename-command. As with Users, the lines from all sources accumulate. A command's new name is
+// a secret, so CONFIG does not expose the setting, and no message shows a new name.
 const renames Kind = "renamed commands"
 
-// Rename is a line of the setting rename-command. This package does not check the names.
+// Rename is one rename-command line. This package does not validate the names.
 type Rename struct {
 	From string
-	To   string // "": the command is disabled
+	To   string // "" disables the command
 }
 
 func (r Rename) line() string { return word(r.From) + " " + quoted(r.To) }
@@ -21,7 +21,7 @@ func parseRenames(words []string) (all []Rename, err error) {
 		if len(line) != 2 {
 			return nil, &lineFault{line[0], `expected a command and its new name, or "" to disable it`}
 		}
-		if line[1] == `""` || line[1] == "''" { // no shell has removed the quotes
+		if line[1] == `""` || line[1] == "''" { // the quotes were not removed by a shell
 			line[1] = ""
 		}
 		all = append(all, Rename{line[0], line[1]})

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// FirstFactor returns the replication factor of a cluster that a number of servers create. Unless it is given, all servers of a replicated
-// one have a copy.
+// FirstFactor returns the replication factor for a new cluster with the given number of servers. In a replicated
+// cluster, every server gets a replica unless replication-factor is set.
 func (c *Config) FirstFactor(servers int) int {
 	if !c.Replicated || c.givenFactor {
 		return c.ReplicationFactor
@@ -15,7 +15,7 @@ func (c *Config) FirstFactor(servers int) int {
 	return min(max(servers, c.ReplicationFactor), int(lookup("replication-factor").Max))
 }
 
-// replicatedFaults returns the contradictions between the settings of a replicated server and others.
+// replicatedFaults checks for conflicts between the settings of a replicated server and other settings.
 func (c *Config) replicatedFaults() (all []Fault) {
 	if c.Replicated && c.givenShards && c.Shards != 1 {
 		all = append(all, Fault{Setting: "shards", Value: fmt.Sprint(c.Shards), Problem: "want no value beside replicated, because each node has all keys: remove one of the two settings"})
@@ -33,8 +33,8 @@ func (c *Config) replicatedFaults() (all []Fault) {
 	return all
 }
 
-// AsReplicated replaces the default of redirect for a node of a cluster that was created as a replicated one. Its
-// clients know no clusters, so the nodes forward their commands after a split.
+// AsReplicated changes the default of redirect to forward, for a node in a cluster that was created as replicated. Its
+// clients are not cluster-aware, so after a split the nodes must forward their commands.
 func (c *Config) AsReplicated() {
 	if !c.givenRedirect {
 		c.Redirect = RedirectForward

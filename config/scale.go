@@ -5,7 +5,7 @@ import "strings"
 // minScale is the size of the smallest cluster that survives the loss of a node.
 const minScale = 3
 
-// parseScaleTo parses the value of --scale-to, a list like that of join, and returns its client addresses.
+// parseScaleTo parses the value of --scale-to, which has the same syntax as join, and returns the client addresses.
 func parseScaleTo(words []string) ([]string, Faults) {
 	parsed, _ := parseTargets(words)
 	nodes, _ := parsed.([]string)

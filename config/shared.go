@@ -9,27 +9,29 @@ import (
 	"strings"
 )
 
-// agreement says whether the nodes of a cluster need the same value of a setting.
+// agreement says whether all nodes of a cluster need the same value for a setting.
 type agreement string
 
 const (
 	// perNode settings describe one machine, or how a node treats its own clients.
 	perNode agreement = "no"
 
-	// compared settings would make the cluster behave differently after a failover. A difference is a finding.
+	// compared settings would change the cluster's behavior after a failover if they differed, so a difference is
+	// reported as a finding.
 	compared agreement = "yes"
 
-	// shared settings are compared, too. They govern keys, so CONFIG SET changes them on all replicated nodes.
+	// shared settings are also compared. They affect keys, so CONFIG SET changes them on all replicated nodes.
 	shared agreement = "yes, shared"
 
-	// enforced settings need no comparison: the cluster stores its own value, or refuses or reports a node without it.
+	// enforced settings need no comparison, because the cluster stores its own value, or rejects or reports a node that
+	// does not match.
 	enforced agreement = "enforced"
 )
 
 func (s *Setting) shared() bool { return s.nodes == shared }
 
-// Shared returns the values of those named settings that CONFIG SET changes on all nodes of a replicated cluster, by
-// their main names. Without names it returns all such settings.
+// Shared returns the values, by canonical name, of the named settings that CONFIG SET changes on all nodes of a
+// replicated cluster. With no names, it returns all such settings.
 func (c *Config) Shared(names ...string) map[string]string {
 	named := map[*Setting]bool{}
 	for _, name := range names {
@@ -38,12 +40,12 @@ func (c *Config) Shared(names ...string) map[string]string {
 	return c.valuesOf(func(s *Setting) bool { return s.shared() && (len(names) == 0 || named[s]) })
 }
 
-// Compared returns the values in which the nodes of a cluster should not differ. They have no secrets.
+// Compared returns the values that should be the same on all nodes of a cluster. They contain no secrets.
 func (c *Config) Compared() map[string]string {
 	return c.valuesOf(func(s *Setting) bool { return s.shared() || s.nodes == compared })
 }
 
-// valuesOf returns the values of some settings for other nodes.
+// valuesOf returns the values of the wanted settings, in a form that can be compared with other nodes' values.
 func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 	values := map[string]string{}
 	for i := range Settings {
@@ -54,8 +56,8 @@ func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 		text := s.text(c)
 		switch {
 		case s.Kind == Letters && c.Events&(allEvents|EventNew) == allEvents|EventNew:
-			text += "n" // the usual text omits it
-		case s.Kind == Lines && text != "": // they may be long
+			text += "n" // the normal format omits this flag
+		case s.Kind == Lines && text != "": // origins may be long, so use a checksum
 			sum := fnv.New32a()
 			for j := range c.Origins {
 				fmt.Fprintln(sum, meaningOf(&c.Origins[j]))
@@ -71,8 +73,8 @@ func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 	return values
 }
 
-// meaningOf returns a text without secrets that is equal for all spellings of an origin. Nodes of different releases
-// compare it, so a new option may change it only if that option is set.
+// meaningOf returns a canonical string for an origin, without secrets. Nodes running different releases compare it, so
+// a new option may change it only when that option is set.
 func meaningOf(o *Origin) string {
 	texts := []string{o.Pattern, comparedURL(o.URL), comparedURL(o.FollowURL), o.Table, o.Get, o.As, o.Set, o.Del,
 		o.Expires}
@@ -92,11 +94,12 @@ func meaningOf(o *Origin) string {
 			int64(o.Timeout), int64(o.Connections)})
 }
 
-// ownParameter matches the name of a URL's parameter whose value may be a secret, or belong to one node.
+// ownParameter matches the names of URL parameters whose values may be secret or specific to one node.
 var ownParameter = regexp.MustCompile(`(?i)key|token|secret|pass|pw|auth|sig|cred|code|session|jwt|app_?id|` +
 	`^ssl|application_name`)
 
-// comparedURL returns a URL without its password, with its parameters in order, and without the values of its own ones.
+// comparedURL normalizes a URL for comparison. It removes the password and the values of parameters that match
+// ownParameter, and sorts the parameters.
 func comparedURL(address string) string {
 	place, query, _ := strings.Cut(address, "?")
 	parameters := strings.Split(query, "&")

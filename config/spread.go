@@ -8,11 +8,11 @@ import (
 	"unicode/utf8"
 )
 
-// maxSpreadBytes limits spread-keys, because each key is compared with the list, and the topology stores it.
+// maxSpreadBytes limits spread-keys, because every key is compared with the list, and the topology stores it.
 const maxSpreadBytes = 1024
 
-// SpreadList returns spread-keys in a form that is equal for all lists that name the same keys: the patterns are
-// sorted and separated by commas, and none of them covers another one.
+// SpreadList returns spread-keys in a canonical form, which is the same for all lists that match the same keys: the
+// patterns are sorted and comma-separated, and none is covered by another.
 func (c *Config) SpreadList() string {
 	var prefixes, kept []string
 	for _, pattern := range c.spreadPatterns() {
@@ -30,12 +30,12 @@ func (c *Config) SpreadList() string {
 	return strings.Join(kept, "*,") + "*"
 }
 
-// LastSpreadList returns the last of several lines of spread-keys in the form of SpreadList, or "" if the others add
-// nothing. Release 0.8.0 ignored the other lines, so a cluster may have fixed this list.
+// LastSpreadList returns the last of several spread-keys lines in the form of SpreadList, or "" if the other lines add
+// nothing. Release 0.8.0 ignored the other lines, so an existing cluster may have permanently stored this list.
 func (c *Config) LastSpreadList() string { return c.lastSpread }
 
-// addUpSpread takes all values of spread-keys in one source, and adds the earlier ones to the last, which is in force.
-// An empty value cancels those before it. A wrong one is only skipped, because release 0.8.0 starts with it.
+// addUpSpread merges all spread-keys values from one source into the last one, which has already been applied. An empty
+// value cancels those before it. An invalid value is only skipped, because release 0.8.0 starts with it.
 func (l *loader) addUpSpread(lists []string) {
 	if len(lists) == 0 {
 		return
@@ -61,7 +61,8 @@ func (l *loader) addUpSpread(lists []string) {
 	}
 }
 
-// WithSpread returns a copy that has the list of a cluster, or an error if the other settings contradict that list.
+// WithSpread returns a copy of c with a cluster's spread-keys list, or an error if other settings conflict with that
+// list.
 func (c *Config) WithSpread(list string) (*Config, error) {
 	next := *c
 	next.SpreadKeys = list
@@ -77,20 +78,22 @@ func (c *Config) spreadPatterns() []string {
 	return strings.FieldsFunc(c.SpreadKeys, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// hasHome reports whether spread-keys gives some keys another slot than cluster clients compute.
+// hasHome reports whether spread-keys leaves some keys in the home shard, and so gives them a different slot than
+// cluster clients would compute.
 func (c *Config) hasHome() bool {
 	list := c.SpreadList()
 	return list != "" && list != "*"
 }
 
-// forwardForSpread replaces the default of redirect beside a list, which is meant for plain clients.
+// forwardForSpread changes the default of redirect to forward if spread-keys is set, since that setting is meant for
+// clients that are not cluster-aware.
 func (c *Config) forwardForSpread() {
 	if c.SpreadList() != "" && !c.givenRedirect {
 		c.Redirect = RedirectForward
 	}
 }
 
-// spreadFaults returns the faults of spread-keys, and its contradictions with other settings.
+// spreadFaults validates spread-keys, and checks for conflicts with other settings.
 func (c *Config) spreadFaults() (all []Fault) {
 	if problem := c.spreadProblem(); problem != "" {
 		return []Fault{{Setting: "spread-keys", Value: c.SpreadKeys, Problem: problem}}

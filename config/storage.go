@@ -14,13 +14,14 @@ const (
 	StorageMemory Storage = "memory"
 )
 
-// InMemory reports whether the server is a node of a cluster without files.
+// InMemory reports whether the server is a node in a cluster that keeps no files.
 func (c *Config) InMemory() bool { return c.Storage == StorageMemory }
 
-// replaceInMemory is the default of replace-after in such a cluster. A node that has ended brings no data back, so waiting saves no copy.
+// replaceInMemory is the default of replace-after with storage memory. A node that has stopped comes back without its
+// data, so waiting for it would not avoid a copy.
 const replaceInMemory = 30 * time.Second
 
-// storageFaults returns the contradictions between storage memory and other settings.
+// storageFaults checks for conflicts between storage memory and other settings.
 func (c *Config) storageFaults() (all []Fault) {
 	if !c.InMemory() {
 		return nil

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// ttlMeaning explains the setting ttl to a user who has taken it for the TTL of keys.
+// ttlMeaning explains the ttl setting to a user who has mistaken it for the TTL of keys.
 const ttlMeaning = "ttl does not expire keys: it is how long a cluster waits before it considers a silent node dead. " +
 	"To expire keys, use EXPIRE or SET with EX. For an origin, put ttl after its URL without dashes, as in ttl 30s"
 
-// noteTTL records the clues for TTLWarning. Whoever also sets hf knows what ttl means.
+// noteTTL records the clues for TTLWarning. A user who also sets hf is assumed to know what ttl means.
 func (l *loader) noteTTL(flags []assignment) {
 	source := l.given[lookup("ttl")]
 	if source != "flag --ttl" && source != "DUVA_TTL" || l.given[lookup("hf")] != "" {
 		return
 	}
-	if l.config.TTL < 3*l.config.Heartbeat { // the fault explains it
+	if l.config.TTL < 3*l.config.Heartbeat { // the resulting error already explains ttl
 		return
 	}
 	i := slices.IndexFunc(flags, func(a assignment) bool { return a.source == source })
@@ -26,8 +26,8 @@ func (l *loader) noteTTL(flags []assignment) {
 	l.config.ttlForKeys = likeOption || l.config.TTL >= time.Minute
 }
 
-// TTLWarning returns a warning if --ttl or DUVA_TTL is probably meant for keys, and otherwise "". member reports
-// whether the server is a node of a cluster, which its directory may show, too.
+// TTLWarning returns a warning if --ttl or DUVA_TTL was probably meant for keys, and otherwise "". member says whether
+// the server is a cluster node, according to its settings or its data directory.
 func (c *Config) TTLWarning(member bool) string {
 	if c.ttlSource == "" || member && !c.ttlForKeys {
 		return ""

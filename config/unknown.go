@@ -8,13 +8,13 @@ import (
 	"unicode"
 )
 
-// guards are the settings that protect the server. If the server skipped a misspelled one, it could run without the protection.
+// guards are the security settings. If the server skipped a misspelled one, it could run unprotected.
 var guards = strings.Fields(`requirepass user aclfile acl-pubsub-default include bind protected-mode rename-command unixsocketperm
 	enable-debug-command http-bind http-console http-tls cluster-secret-file
 	tls-port tls-cluster tls-auth-clients tls-cert-file tls-key-file tls-ca-cert-file tls-protocols tls-ciphers
 	tls-auth-clients-user tls-replication`)
 
-// otherWords maps the names that other programs use for a guard to its name here.
+// otherWords maps other programs' names for a guard to Duva's name for it.
 var otherWords = map[string]string{
 	"password": "requirepass", "pass": "requirepass", "passwd": "requirepass", "auth": "requirepass", "acl": "aclfile",
 	"secret": "cluster-secret-file", "cluster-secret": "cluster-secret-file", "tls": "tls-port", "ssl": "tls-port",
@@ -27,7 +27,7 @@ func misspelledGuard(name string) string {
 		return ""
 	}
 	for _, guard := range guards {
-		short := len(guard) <= len("bind") // two changes make any short word another one
+		short := len(guard) <= len("bind") // any short word is within two edits of another
 		if d := distance(name, guard); d <= 1 || d == 2 && (!short || sameLetters(name, guard)) {
 			return guard
 		}
@@ -39,7 +39,7 @@ func sameLetters(a, b string) bool {
 	return slices.Equal(slices.Sorted(slices.Values([]byte(a))), slices.Sorted(slices.Values([]byte(b))))
 }
 
-// meantGuard is misspelledGuard for a line of a file, where a blank may also be missing or surplus.
+// meantGuard is like misspelledGuard, but for a line in a file, which may also have a missing or extra space.
 func meantGuard(a assignment) string {
 	name := canonical(a.name)
 	if guard := misspelledGuard(name); guard != "" {
@@ -59,7 +59,7 @@ func meantGuard(a assignment) string {
 	return otherWords[name]
 }
 
-// unknownInFile skips a setting that Duva does not have, with a warning, so that the file of a later Redis works unchanged. It refuses
+// unknownInFile skips an unknown setting with a warning, so that a file from a newer Redis works unchanged. It rejects
 // the line if skipping it could be unsafe. No message shows a value, or a word that may be a password.
 func (l *loader) unknownInFile(a assignment) {
 	if l.skipForeign(a) {
@@ -87,12 +87,13 @@ func (l *loader) unknownInFile(a assignment) {
 
 const mustNotSkip = "Ignoring it could leave the server unprotected"
 
-// unknownGuard is the problem of an unknown name that probably means a guard.
+// unknownGuard returns the error message for an unknown name that probably means a guard.
 func unknownGuard(meant string) string {
 	return "unknown setting; did you mean " + meant + "? " + mustNotSkip
 }
 
-// skipForeign handles a setting that only Redis has, and reports whether a is one. It also refuses any other unknown setting that hides a guard.
+// skipForeign handles a setting that only Redis has. It also rejects any unknown setting whose value hides a guard. It
+// reports whether it handled a.
 func (l *loader) skipForeign(a assignment) bool {
 	name := canonical(a.name)
 	if guard := guardWithin(a); guard != "" {
@@ -116,7 +117,7 @@ func (l *loader) skipForeign(a assignment) bool {
 	return true
 }
 
-// skipValue skips a bad value of a setting with a warning, unless it hides a guard.
+// skipValue skips a setting's invalid value with a warning, or rejects it if it hides a guard.
 func (l *loader) skipValue(s *Setting, a assignment) {
 	if guard := guardWithin(a); guard != "" {
 		l.faults = append(l.faults, gluedFault(guard, a.source))
@@ -125,7 +126,7 @@ func (l *loader) skipValue(s *Setting, a assignment) {
 	l.warn("ignoring %s (%s): expected %s", s.Name, a.source, s.expected())
 }
 
-// hint returns a question about the setting with a similar name, or "".
+// hint returns a "did you mean" suggestion for the setting with a similar name, or "".
 func hint(name string) string {
 	near := nearest(name)
 	if near == "" {
@@ -134,7 +135,7 @@ func hint(name string) string {
 	return "; did you mean " + near + "?"
 }
 
-// variableHint is hint for the name of an environment variable.
+// variableHint is like hint, but suggests an environment variable.
 func variableHint(name string) string {
 	near := nearest(name)
 	if near == "" {
@@ -143,7 +144,8 @@ func variableHint(name string) string {
 	return "; did you mean DUVA_" + strings.ToUpper(strings.ReplaceAll(near, "-", "_")) + "?"
 }
 
-// unknownInEnv skips a variable with a warning, because other programs may use the prefix, too. It refuses a misspelled guard.
+// unknownInEnv skips an unknown environment variable with a warning, because other programs may use the same prefix. It
+// rejects a misspelled guard.
 func (l *loader) unknownInEnv(a assignment) {
 	if l.skipForeign(a) {
 		return
@@ -160,8 +162,8 @@ func (l *loader) unknownInEnv(a assignment) {
 	l.faults = append(l.faults, Fault{"variable", a.source, "environment", unknownGuard(guard)})
 }
 
-// unknownFlag skips a flag of redis-server that Duva does not need, with a warning. Any other unknown flag
-// is probably a typing error, so the program does not start.
+// unknownFlag skips, with a warning, a redis-server flag that Duva does not need. Any other unknown flag is probably a
+// typo, so it prevents startup.
 func (l *loader) unknownFlag(a assignment) {
 	if a.included {
 		l.unknownInFile(a)
@@ -176,8 +178,8 @@ func (l *loader) unknownFlag(a assignment) {
 	}
 }
 
-// refuseOtherWords refuses a variable such as DUVA_PASSWORD if the server lacks the password or secret that it probably means. Otherwise
-// the variable may be for a script, which passes its value on.
+// refuseOtherWords rejects a variable such as DUVA_PASSWORD if the server does not have the password or secret that it
+// probably means. If the server has one, the variable may belong to a script that passes its value on.
 func (l *loader) refuseOtherWords() {
 	for _, a := range l.skipped {
 		name, inFile := strings.CutSuffix(a.name, "-file")
@@ -197,15 +199,16 @@ func (l *loader) refuseOtherWords() {
 	}
 }
 
-// namesPassword reports whether the settings decide on the password of the user default.
+// namesPassword reports whether the configuration specifies how the default user authenticates.
 func (c *Config) namesPassword() bool {
 	return c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" })
 }
 
-// passwordVariables give a password to the images of Redis and Valkey.
+// passwordVariables are the variables that set a password in Redis and Valkey images.
 var passwordVariables = []string{"REDIS_PASSWORD", "REDIS_PASSWORD_FILE", "VALKEY_PASSWORD", "VALKEY_PASSWORD_FILE"}
 
-// warnOfPasswords warns if the environment has a password that is meant for Redis, and the server has none.
+// warnOfPasswords warns if the server has no password although the environment suggests that it should, for example
+// with a variable meant for Redis.
 func (l *loader) warnOfPasswords(env []string) {
 	if l.config.namesPassword() {
 		return
@@ -222,8 +225,9 @@ func (l *loader) warnOfPasswords(env []string) {
 	}
 }
 
-// A line that is appended to a file without a final line end becomes a part of the last line. If the server skips that line, it also skips
-// the new setting. The same happens to a command that somebody has pasted into the file, such as CONFIG SET requirepass.
+// A line that is appended to a file without a trailing newline becomes part of the last line. If the server skips that
+// line, it also skips the new setting. The same happens to a command that was pasted into the file, such as CONFIG SET
+// requirepass.
 
 // guardWithin returns a guard that is hidden in the values of a setting that the server would skip, or "".
 func guardWithin(a assignment) string {
@@ -233,7 +237,7 @@ func guardWithin(a assignment) string {
 		if strings.Contains(word, "requirepass") && !(last && IsSecret(a.name)) {
 			return "requirepass"
 		}
-		if last || canonical(a.name) == "loadmodule" { // a module has arguments of its own
+		if last || canonical(a.name) == "loadmodule" { // a module takes arbitrary arguments
 			continue
 		}
 		if i := slices.IndexFunc(guards, func(guard string) bool { return strings.HasSuffix(word, guard) }); i >= 0 {
@@ -243,7 +247,8 @@ func guardWithin(a assignment) string {
 	return ""
 }
 
-// guardBehind returns a guard that is glued to the end of a comment with its value, or "". The redis.conf of Redis ends with a comment.
+// guardBehind returns a guard that has been appended, with its value, to the end of a comment, or "". The stock
+// redis.conf ends with a comment.
 func guardBehind(comment string) string {
 	words := strings.Fields(comment)
 	if len(words) < 2 {
@@ -259,7 +264,7 @@ func guardBehind(comment string) string {
 	return ""
 }
 
-// gluedFault is the fault of a line that hides a guard.
+// gluedFault returns the Fault for a line that hides a guard.
 func gluedFault(guard, source string) Fault {
 	return Fault{"line", "(hidden)", source, "it contains " + guard +
 		", which must be on a line or in a variable of its own. " + mustNotSkip}

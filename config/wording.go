@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// subject says what a fault is about. shown is its value without secrets.
+// subject returns the first part of the error message, which says what is invalid. shown is the value with secrets
+// removed.
 func (f Fault) subject(shown string) string {
 	var what string
 	switch {
@@ -27,8 +28,9 @@ func (f Fault) subject(shown string) string {
 	return what + " (" + f.Source + ")"
 }
 
-// forStartup rewords the problems that are also sent as replies, such as those of CONFIG SET and ACL LOAD. Programs may
-// match a reply, so only Fault.Error uses the clearer text. Where one text begins with another, the longer comes first.
+// forStartup rewords the messages that are also sent as replies, for example to CONFIG SET and ACL LOAD. Programs may
+// match on a reply, so only Fault.Error uses the clearer wording. Where one string is a prefix of another, the longer
+// one must come first.
 var forStartup = strings.NewReplacer(
 	"want at most 512 bytes: clients that have not authenticated cannot send more",
 	"the password must be at most 512 bytes long, because clients cannot send more before they authenticate",
@@ -83,7 +85,7 @@ var forStartup = strings.NewReplacer(
 	"zero bytes, so the file is probably UTF-32, or UTF-16 without a byte order mark",
 )
 
-// expected describes the accepted values in a sentence that begins with "expected".
+// expected describes the accepted values, to follow the word "expected" in a message.
 func (s *Setting) expected() string {
 	if s.isFile() {
 		return "the path of a file"
