@@ -103,7 +103,7 @@ func (l *Log) Release(upTo int64) (err error) {
 	for _, name := range due {
 		_, renamed := k.bytes[name]
 		if renamed {
-			// if a crash undoes this, Open deletes the file again
+			// If a crash undoes this, Open deletes the file again.
 			err = errors.Join(err, l.disk.Remove(name+keptSuffix))
 		}
 		delete(k.since, name)

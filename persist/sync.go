@@ -40,7 +40,7 @@ func (l *Log) BeginSync() *Syncing {
 		panic(fmt.Sprintf("persist: sync of flush %d during that of flush %d", l.number, l.syncing.number))
 	}
 	seg := l.segment()
-	// start the next flush in a new block: a torn write can damage its whole block
+	// Start the next flush in a new block, because a torn write can damage the whole block.
 	gap := wholeBlocks(seg.end) - seg.end
 	seg.end, l.written = seg.end+gap, l.written+gap
 	l.syncing, l.synced = Syncing{file: seg.file, number: l.number}, l.written

@@ -37,7 +37,7 @@ const (
 
 	// minBitsCap is the upper bound on minBits. It is one word less than 64 KiB, because a power of two has the most
 	// short probe cycles. It is enough for a rate of 1e-6.
-	maxLeastBits = 1<<19 - 64
+	minBitsCap = 1<<19 - 64
 )
 
 var le = binary.LittleEndian
@@ -51,7 +51,7 @@ func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 	// The optimal size is -ln(rate)/ln(2)² bits per item. The constants have the same digits as in RedisBloom.
 	l := layer{capacity: capacity, rate: rate, bitsPerItem: -ln(rate) / 0.480453013918201}
 	l.hashes = uint32(math.Ceil(0.693147180559945 * l.bitsPerItem))
-	l.bits = (uint64(max(float64(capacity)*l.bitsPerItem, l.leastBits(before))) + 63) &^ 63
+	l.bits = (uint64(max(float64(capacity)*l.bitsPerItem, l.minBits(before))) + 63) &^ 63
 	l.bytes = l.bits / 8
 	return l, l.bytes <= module.MaxBytes
 }
@@ -62,9 +62,9 @@ func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 // The cause is that about one item in l.bits has a step that is a multiple of l.bits. Such an item tests only a single
 // bit, which is set with probability hashes·capacity/bits. The n-th layer gets enough bits to keep these false
 // positives below 1/(4n²) of the first layer's rate, up to minBitsCap.
-func (l *layer) leastBits(before int) float64 {
+func (l *layer) minBits(before int) float64 {
 	firstRate := math.Ldexp(l.rate, before)
-	return min(2*float64(before+1)*math.Sqrt(float64(l.hashes)*float64(l.capacity)/firstRate), maxLeastBits)
+	return min(2*float64(before+1)*math.Sqrt(float64(l.hashes)*float64(l.capacity)/firstRate), minBitsCap)
 }
 
 // ln returns the natural logarithm of a positive number. Unlike math.Log, it gives the same result on all

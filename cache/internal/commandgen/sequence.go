@@ -224,8 +224,8 @@ func (g *Generator) weightKey() string { return g.prefix + "weight:" + g.element
 func (g *Generator) oneIn(n int) bool { return g.rand.IntN(n) == 0 }
 
 // skewed returns a number from 0 to limit. Both small and large results are common.
-func (g *Generator) skewed(most int) int {
-	return g.rand.IntN(1 + min(most, pick(g, 3, 3+most/16, most)))
+func (g *Generator) skewed(limit int) int {
+	return g.rand.IntN(1 + min(limit, pick(g, 3, 3+limit/16, limit)))
 }
 
 // word picks a word from a space-separated list.

@@ -126,7 +126,7 @@ func (b *builder) bound(rank, score, member string) string {
 }
 
 // integer returns a number from -limit to limit, which is usually positive.
-func (g *Generator) integer(most int) string { return itoa(g.skewed(most) * pick(g, 1, 1, 1, -1)) }
+func (g *Generator) integer(limit int) string { return itoa(g.skewed(limit) * pick(g, 1, 1, 1, -1)) }
 
 func (g *Generator) score() string {
 	if g.oneIn(10) {
@@ -142,11 +142,11 @@ func (g *Generator) element() string { return g.elementAt(g.number(g.size + g.si
 
 // number returns an element number: the current one when generating a long list, and otherwise a random one from 0 to
 // limit.
-func (g *Generator) number(most int) int {
+func (g *Generator) number(limit int) int {
 	if g.series != nil {
 		return g.series.number
 	}
-	return g.skewed(most)
+	return g.skewed(limit)
 }
 
 // elementAt returns element number n. Some elements are longer than a container's leaf, or than a cell.

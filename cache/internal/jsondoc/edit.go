@@ -77,7 +77,7 @@ func (w *Workspace) Child(doc Value, parent Match, index int) Match {
 }
 
 // Depth returns how many levels of arrays and objects a value has.
-func (w *Workspace) Depth(v Value) (most int) {
+func (w *Workspace) Depth(v Value) (deepest int) {
 	for at, depth := 0, 0; at < len(v); at++ {
 		w.Spend(1)
 		switch b := v[at]; {
@@ -85,12 +85,12 @@ func (w *Workspace) Depth(v Value) (most int) {
 			at = w.skipString(v, at) - 1
 		case isOpening(b):
 			depth++
-			most = max(most, depth)
+			deepest = max(deepest, depth)
 		case isClosing(b):
 			depth--
 		}
 	}
-	return most
+	return deepest
 }
 
 // Holds reports whether m can be replaced by a value of the given depth without exceeding MaxDepth.

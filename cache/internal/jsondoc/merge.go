@@ -12,8 +12,8 @@ func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (
 		w.Elapse(valueEffort)
 		return cmp.Compare(a.start, b.start)
 	})
-	most := min(int64(len(doc))+int64(len(matches))*int64(len(patch)), MaxBytes)
-	if !w.needs(&w.taken.output, int(most)) {
+	maxSize := min(int64(len(doc))+int64(len(matches))*int64(len(patch)), MaxBytes)
+	if !w.needs(&w.taken.output, int(maxSize)) {
 		return dst, ErrTooLarge
 	}
 	base := len(dst)

@@ -55,7 +55,7 @@ func (s *Search) estimateBatch() (work int) {
 		s.estimator.estimate((*[pageDocs]float32)(b.estimates[n*pageDocs:]), p, pages[min(n+1, len(pages)-1)])
 		for start := n * pageDocs; start < (n+1)*pageDocs; start += groupDocs {
 			group := (*[groupDocs]float32)(b.estimates[start:])
-			d := kernel.least(group)
+			d := kernel.smallest(group)
 			if d < Anywhere && d <= s.limit {
 				b.best = append(b.best, Match{uint32(b.first + start + kernel.firstWithin(group[:], d)), d})
 			}

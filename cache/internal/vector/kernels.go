@@ -25,7 +25,7 @@ type kernels struct {
 	bound func(distances *[pageDocs]float32, e *estimator, p *page)
 
 	// smallest returns the smallest distance, or Anywhere if all of them are skip.
-	least func(distances *[groupDocs]float32) float32
+	smallest func(distances *[groupDocs]float32) float32
 
 	// firstWithin returns the index of the first distance that is at most limit, or len(distances) if there is none.
 	firstWithin func(distances []float32, limit float32) int
@@ -36,7 +36,7 @@ const (
 	countedWords = 31 // a one-byte counter can sum the bit counts of this many bytes
 )
 
-var portable = kernels{products, squares, signs, countDifferent, bound, least, firstWithin}
+var portable = kernels{products, squares, signs, countDifferent, bound, smallest, firstWithin}
 
 // kernel holds the fastest loops that this CPU supports.
 var kernel = fastest()
@@ -100,7 +100,7 @@ func bound(distances *[pageDocs]float32, e *estimator, p *page) {
 	}
 }
 
-func least(distances *[groupDocs]float32) float32 {
+func smallest(distances *[groupDocs]float32) float32 {
 	best := Anywhere
 	for _, d := range distances {
 		if d < best {

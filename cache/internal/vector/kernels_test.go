@@ -35,7 +35,7 @@ func observe(spec Spec, docs uint32) (seen []uint32) {
 	for i, d := range estimates {
 		group := (*[groupDocs]float32)(estimates[i/2:])
 		within := kernel.firstWithin(group[:], d)
-		seen = append(seen, math.Float32bits(d), math.Float32bits(kernel.least(group)), uint32(within))
+		seen = append(seen, math.Float32bits(d), math.Float32bits(kernel.smallest(group)), uint32(within))
 	}
 	return seen
 }
