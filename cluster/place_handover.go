@@ -29,7 +29,7 @@ func (a *memberActor) usable(f groups.Facts, shard int) bool {
 	return a.readiness.Usable(f, shard) && !a.mover.Released(f, groups.Of(shard))
 }
 
-// storesTimeout is how long a transfer waits for in-flight writes to origins. After that the transfer starts anyway,
+// storesTime is how long a transfer waits for in-flight writes to origins. After that the transfer starts anyway,
 // and the clients of those writes may get UNKNOWN.
 const storesTime = 5 * time.Second
 
