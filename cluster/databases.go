@@ -19,7 +19,7 @@ const databasesFile = datadir.Databases
 type keptDatabases struct {
 	clusterDatabases               // the file's contents, or zero if there is no file
 	writing          bool          // a write is in progress
-	again            time.Duration // the earliest time to retry after an error
+	retryAt          time.Duration // the earliest time to retry after an error
 	writer           *actor.Ref[clusterDatabases]
 }
 
@@ -49,7 +49,7 @@ func (k *keptDatabases) inForce(cluster [20]byte, agreed int) int {
 
 // keep writes databasesFile once the number in the topology matches the one that this node uses.
 func (k *keptDatabases) keep(m *Member, agreed int) {
-	if agreed != m.cfg.Databases || k.writing || m.sys.Elapsed() < k.again {
+	if agreed != m.cfg.Databases || k.writing || m.sys.Elapsed() < k.retryAt {
 		return
 	}
 	want := clusterDatabases{idText(m.self.Load().Repl), agreed}
@@ -81,7 +81,7 @@ func (w databasesWriter) Receive(d clusterDatabases) {
 		k.writing = false
 		if err != nil {
 			a.log.Warn("cannot write the file "+databasesFile+"; will retry", "error", err)
-			k.again = a.now() + time.Minute
+			k.retryAt = a.now() + time.Minute
 			return
 		}
 		k.clusterDatabases = d

@@ -76,9 +76,9 @@ func (j *joining) learnLevel(refusal string) {
 
 // hasLevel reports whether this node belongs to a cluster at feature level minLevel or higher. It is safe for
 // concurrent use.
-func (m *Member) hasLevel(least int) bool {
+func (m *Member) hasLevel(minLevel int) bool {
 	v := m.view.Load()
-	return v != nil && v.Topology.Level >= least
+	return v != nil && v.Topology.Level >= minLevel
 }
 
 // A member announces its traits, such as its zone and number of databases, together with its addresses (see register).

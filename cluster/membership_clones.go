@@ -23,9 +23,9 @@ import (
 const (
 	replayTime      = 10 * time.Second      // how long the clone check waits for the log's latest topology
 	cloneCheckPause = 20 * time.Millisecond // delay before the clone check asks an address again
-	verdictTime     = 5 * time.Second       // how long the member actor waits for a pending verdict
+	verdictTimeout  = 5 * time.Second       // how long the member actor waits for a pending verdict
 
-	unconfirmedBytes = 4 << 20 // unconfirmedRecords ignores entries beyond this total size
+	maxUnconfirmedBytes = 4 << 20 // unconfirmedRecords ignores entries beyond this total size
 )
 
 // cloneCheck is the state of a restarted node until it has verified that it is not a clone.
@@ -99,7 +99,7 @@ func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
 		return nil
 	}
 	// Ignore errors. The replica reads the same entries and reports them.
-	entries, _, _ := log.Load(state.Group, max(state.Hard.Commit, state.Floor.Index), unconfirmedBytes)
+	entries, _, _ := log.Load(state.Group, max(state.Hard.Commit, state.Floor.Index), maxUnconfirmedBytes)
 	for _, e := range entries {
 		if e.Kind != persist.Command {
 			continue
@@ -186,7 +186,7 @@ func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(
 			verdict = a.m.judge(&who)
 		}
 		return !verdict.Pending
-	}, a.now()+verdictTime, func() { then(verdict) })
+	}, a.now()+verdictTimeout, func() { then(verdict) })
 }
 
 // Replaced implements peer.Handler.

@@ -94,7 +94,7 @@ const passwordMarkFile = datadir.HadPassword
 type passwordMark struct {
 	repl    [20]byte      // the file's contents, or zero if there is no file
 	writing bool          // a write is in progress
-	again   time.Duration // the earliest time to retry after an error
+	retryAt time.Duration // the earliest time to retry after an error
 	writer  *actor.Ref[[20]byte]
 }
 
@@ -109,7 +109,7 @@ func readPasswordMark(disk vfs.Disk) (repl [20]byte) {
 // running.
 func (p *passwordMark) keep(m *Member, demands *topology.Texts) {
 	want := m.peerAuth.PasswordMark(p.repl, m.self.Load().Repl, demands)
-	if want == p.repl || p.writing || m.sys.Elapsed() < p.again {
+	if want == p.repl || p.writing || m.sys.Elapsed() < p.retryAt {
 		return
 	}
 	if p.writer == nil { // spawned lazily, because most nodes never write the file
@@ -136,7 +136,7 @@ func (w passwordMarkWriter) Receive(repl [20]byte) {
 		a.passwordMark.writing = false
 		if err != nil {
 			a.log.Error("cannot update the file "+passwordMarkFile+"; will retry", "error", err)
-			a.passwordMark.again = a.now() + time.Second
+			a.passwordMark.retryAt = a.now() + time.Second
 			return
 		}
 		a.passwordMark.repl = repl

@@ -82,8 +82,8 @@ const (
 // After these timeouts, a handover continues without the replicas or origins that have not responded. The affected keys
 // are reloaded.
 const (
-	replicasTime = 500 * time.Millisecond
-	proofTime    = 1500 * time.Millisecond
+	replicasTimeout = 500 * time.Millisecond
+	proofTimeout    = 1500 * time.Millisecond
 )
 
 // proveFreshness prepares a shard's replicas to keep their cached origin keys under the next leader. It always calls
@@ -97,7 +97,7 @@ func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	replicas := sliceutil.Map(a.groups.Report(g).Config.Members, func(m raft.Member) raft.NodeID { return m.Node })
 	q := question{Kind: askRecord, Group: g, Token: a.m.sys.Uint64()}
 	a.askReplicas(replicas, q, func(recording []raft.NodeID) {
-		h.Prove(groups.Shard(g), proofTime, func(patterns []string) {
+		h.Prove(groups.Shard(g), proofTimeout, func(patterns []string) {
 			q.Kind, q.Args = askVouch, patterns
 			a.later(0, func(a *memberActor) { a.askReplicas(recording, q, func([]raft.NodeID) { then() }) })
 		})
@@ -126,7 +126,7 @@ func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agr
 			})
 		}
 	}
-	a.when(func() bool { return left == 0 }, a.now()+replicasTime, func() { then(slices.Clone(agreed)) })
+	a.when(func() bool { return left == 0 }, a.now()+replicasTimeout, func() { then(slices.Clone(agreed)) })
 }
 
 // answerHandover handles askRecord or askVouch, and calls done on the member actor.

@@ -36,9 +36,9 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	spread, err := readSpread(disk, id.Repl)
 	m.SpreadKeys = spread.List
 	read := func(kind shareddefs.Kind) topology.Texts {
-		stored, fault := readTexts(disk, id.Repl, kind)
-		if fault != nil {
-			err = errors.Join(err, fault)
+		stored, readErr := readTexts(disk, id.Repl, kind)
+		if readErr != nil {
+			err = errors.Join(err, readErr)
 			return topology.Texts{}
 		}
 		return stored

@@ -31,8 +31,8 @@ import (
 const restoreText = "restore"
 
 const (
-	mostProblemBytes = 850      // longer problem descriptions are truncated to fit in the topology
-	largeDumpBytes   = 64 << 20 // threshold for using a restore on a node without maxmemory
+	maxProblemBytes = 850      // longer problem descriptions are truncated to fit in the topology
+	largeDumpBytes  = 64 << 20 // threshold for using a restore on a node without maxmemory
 )
 
 // restoreMark is the decoded restoreText record.
@@ -42,7 +42,7 @@ type restoreMark struct {
 }
 
 func (r restoreMark) change() []topology.TextChange {
-	body := fmt.Sprintln(r.restorer, r.Began, r.Ended, r.Done, r.Bytes) + r.Problem[:min(len(r.Problem), mostProblemBytes)]
+	body := fmt.Sprintln(r.restorer, r.Began, r.Ended, r.Done, r.Bytes) + r.Problem[:min(len(r.Problem), maxProblemBytes)]
 	return []topology.TextChange{{Text: topology.Text{Name: restoreText, Body: body}}}
 }
 
@@ -128,8 +128,8 @@ func (a *memberActor) keepRestore() {
 }
 
 // endFounding completes step 1, unless storing the marker failed.
-func (a *memberActor) endFounding(unstored error) {
-	if unstored != nil {
+func (a *memberActor) endFounding(storeErr error) {
+	if storeErr != nil {
 		return
 	}
 	err := a.m.founded()

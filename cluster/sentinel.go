@@ -88,9 +88,9 @@ func (s *sentinelEvents) longLeaderless(now time.Duration) bool {
 
 // sentinelFailover implements SENTINEL FAILOVER.
 func (a *memberActor) sentinelFailover(reply func(string)) {
-	id, fault := a.m.view.Load().Successor()
-	if fault != "" {
-		reply("-" + fault)
+	id, errReply := a.m.view.Load().Successor()
+	if errReply != "" {
+		reply("-" + errReply)
 		return
 	}
 	a.runAtLeader([]string{"cluster", "failover", idText(id)}, a.now()+leaderTime, reply)

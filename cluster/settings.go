@@ -38,13 +38,13 @@ func (s *sharedSettings) values(m *Member) *settings.Node {
 // changes returns the updates that the meta group must store for this node and for the new values, given the cluster's
 // members.
 func (s *sharedSettings) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
-	names := sliceutil.Map(members, m.lastingName)
-	return s.values(m).Changes(m.ownLastingName(), names, values)
+	names := sliceutil.Map(members, m.stableName)
+	return s.values(m).Changes(m.ownStableName(), names, values)
 }
 
 // show applies the values to the server. done is called on any goroutine once they have taken effect.
 func (s *sharedSettings) show(m *Member, done func()) {
-	m.Node.AdoptSettings(s.values(m).InForce(m.ownLastingName()), done)
+	m.Node.AdoptSettings(s.values(m).InForce(m.ownStableName()), done)
 }
 
 // learn applies the values stored by the cluster.
@@ -64,19 +64,19 @@ func (s *sharedSettings) leave(m *Member) {
 
 // stableName returns a name for member that survives a restart. An in-memory node gets a new ID on restart, so we use
 // its address.
-func (m *Member) lastingName(member topology.Member) string {
+func (m *Member) stableName(member topology.Member) string {
 	if m.cfg.InMemory() {
 		return member.Client
 	}
 	return idText(member.ID)
 }
 
-func (m *Member) ownLastingName() string {
-	return m.lastingName(topology.Member{ID: m.self.Load().Node, Client: m.ports.Client})
+func (m *Member) ownStableName() string {
+	return m.stableName(topology.Member{ID: m.self.Load().Node, Client: m.ports.Client})
 }
 
 // settingsTimeout is how long CONFIG SET waits for another node to receive a stored value.
-const settingsTime = time.Second
+const settingsTimeout = time.Second
 
 // settingsPort implements settings.Cluster.
 type settingsPort struct{ m *Member }
@@ -113,11 +113,11 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 func (a *memberActor) storesSettings() bool {
 	f := a.known()
 	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
-	least := level.Settings
+	minLevel := level.Settings
 	if !a.m.cfg.Replicated { // an older node would reset all its settings on seeing the first record
-		least = level.SharedEvents
+		minLevel = level.SharedEvents
 	}
-	return a.topo.Level >= least && led && f.IsMember()
+	return a.topo.Level >= minLevel && led && f.IsMember()
 }
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
@@ -148,7 +148,7 @@ func (a *memberActor) awaitOthersSettings(then func()) {
 
 // answerSettings handles askSettings.
 func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
-	a.awaitTexts(shareddefs.Settings, q.Version, a.now()+settingsTime, func(error) {
+	a.awaitTexts(shareddefs.Settings, q.Version, a.now()+settingsTimeout, func(error) {
 		a.afterSettings(func() { reply(encode(answer{})) })
 	})
 }
@@ -159,7 +159,7 @@ func (a *memberActor) afterSettings(done func()) {
 		if a.m.view.Load().Replicated != a.looksStandalone() {
 			a.publish()
 		}
-		a.afterSettingsFile(a.now()+settingsTime/2, done)
+		a.afterSettingsFile(a.now()+settingsTimeout/2, done)
 	}}
 	a.settings.show(a.m, func() { a.m.certainly(shown) })
 }
@@ -181,7 +181,7 @@ func (a *memberActor) compareSettings() {
 		return
 	}
 	stored := func(member topology.Member) settings.Values {
-		_, values := settings.Stored(a.texts.Of(shareddefs.Settings).List, a.m.lastingName(member))
+		_, values := settings.Stored(a.texts.Of(shareddefs.Settings).List, a.m.stableName(member))
 		return values
 	}
 	own := settings.Compared(a.m.Node.Config())

@@ -32,7 +32,7 @@ type spreadState struct {
 	given   string            // the list from the configuration
 	cluster spreadkeys.Choice // the cluster's fixed list, or zero if the node knows of none
 	stored  spreadkeys.Record // the record on disk, or zero if there is none for this cluster
-	again   time.Duration     // the earliest time to retry storing the record
+	retryAt time.Duration     // the earliest time to retry storing the record
 	splits  []func()          // splits waiting for unsure to clear; only in a replicated cluster's first split
 
 	// unsure is set while the active list may be wrong, in which case no table may be divided. It may be read from any
@@ -236,12 +236,12 @@ func (a *memberActor) keepSpread() {
 		s.cluster = fixed
 	}
 	settled := !s.unsure.Load() && s.cluster.List == m.spreadList()
-	if settled || !s.cluster.Fixed || a.homeless() || a.now() < s.again {
+	if settled || !s.cluster.Fixed || a.homeless() || a.now() < s.retryAt {
 		return
 	}
 	if err := m.storeSpread(m.spreadList()); err != nil {
 		a.log.Warn("cannot split the shard on this node; will retry", "error", err)
-		s.again = a.now() + time.Second
+		s.retryAt = a.now() + time.Second
 	}
 	unsplit := m.cfg.Replicated && len(s.splits) == 0 && a.topo.Version != 0 && a.known().Shown.Has(0)
 	switch {

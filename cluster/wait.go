@@ -26,11 +26,11 @@ func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes in
 			marks = commitMarks(reports, len(view.Shards))
 		}
 		marks = inheritMarks(marks, reports, view.Topology.Layout())
-		least, complete := acknowledgedBy(reports, marks)
+		count, complete := acknowledgedBy(reports, marks)
 		if complete {
-			least = max(least, view.Followers())
+			count = max(count, view.Followers())
 		}
-		done(marks, least)
+		done(marks, count)
 	})
 }
 
@@ -48,8 +48,8 @@ func commitMarks(reports []replica.Report, shards int) []uint64 {
 // acknowledgedBy counts the other replicas that have reached their shard's mark, and returns the minimum over all
 // shards. complete reports whether every replica has. Once this node stops leading a shard, it knows nothing about that
 // shard's progress.
-func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, complete bool) {
-	least, complete = -1, true
+func acknowledgedBy(reports []replica.Report, marks []uint64) (fewest int, complete bool) {
+	fewest, complete = -1, true
 	for i := range reports {
 		r := &reports[i]
 		if r.Group == groups.Meta || groups.Shard(r.Group) >= len(marks) || marks[groups.Shard(r.Group)] == 0 {
@@ -62,11 +62,11 @@ func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, comple
 			}
 		}
 		complete = complete && reached == len(r.Members)-1
-		if least < 0 || reached < least {
-			least = reached
+		if fewest < 0 || reached < fewest {
+			fewest = reached
 		}
 	}
-	return max(0, least), complete && least >= 0
+	return max(0, fewest), complete && fewest >= 0
 }
 
 // inheritMarks passes the marks of split shards on to their children, whose logs continue from the parent's indexes.

@@ -135,11 +135,11 @@ func bytesOfWrites(r *session.Round) (bytes int64) {
 
 const (
 	// maxLongInput limits how much the rounds may read after one call to Filled, so that a round fits in one log entry.
-	longInput = commit.EntryBytes * 7 / 8
+	maxLongInput = commit.EntryBytes * 7 / 8
 
 	// maxLongRoundsBytes limits the total memory of a node's long rounds. Beyond it, rounds stay short. This also
 	// bounds the backlog that another client's write may have to wait behind.
-	longRoundsBytes = 4 * commit.EntryBytes
+	maxLongRoundsBytes = 4 * commit.EntryBytes
 )
 
 // Input is a connection that may have received more data than the driver has read.
@@ -153,7 +153,7 @@ type Input interface {
 // round.
 func (c *Client) ReadOn(in Input) {
 	if !c.admission.probes {
-		c.source, c.readable = in, longInput
+		c.source, c.readable = in, maxLongInput
 	}
 }
 
@@ -179,7 +179,7 @@ func (w *work) Lend(bytes int) bool {
 	if limit != 0 && m.ofClients()+m.ofStrangers()+int64(bytes) > limit/2 {
 		return false
 	}
-	if m.longRounds.Add(int64(bytes)) > longRoundsBytes {
+	if m.longRounds.Add(int64(bytes)) > maxLongRoundsBytes {
 		m.longRounds.Add(-int64(bytes))
 		return false
 	}
