@@ -9,12 +9,12 @@ import (
 	"duva/cluster/internal/crossnode/repair"
 )
 
-// digest is the hash of a shard while it is being computed. Raft guarantees equal logs, but a bug or bad memory can
-// still make the keys of a replica differ. So the replicas compare hashes of their keys at the same index. To hash a
-// shard at once would stop its clients, so a digest reads a cache.Cut in slices, with pauses between them.
+// digest is an in-progress hash of a shard. Raft guarantees identical logs, but a bug or faulty RAM can still make a
+// replica's data diverge, so replicas compare hashes of their keys at the same log index. Hashing a shard in one go
+// would stall its clients, so a digest reads a copy-on-write snapshot (cache.Cut) in slices, with pauses in between.
 //
-// It travels between two actors, and belongs to the one that has it. Timers carry it, so it finds room in a full
-// mailbox.
+// A digest is passed back and forth between two actors, and is owned by whichever has it. It is delivered by timers, so
+// a full mailbox cannot drop it.
 //
 //	replica --DigestShard--> shardActor: hashes a slice --> dumpSaver: hashes long values, and waits --> replica
 //	                                    <-------------------
@@ -23,51 +23,51 @@ type digest struct {
 	shard int
 	done  func(sum uint64, ok bool)
 
-	cut       *cache.Cut // nil: it has ended
+	cut       *cache.Cut // nil once the snapshot has ended
 	items     cache.Items
 	sum       uint64
-	listed    bool // digests.latest has had it
+	listed    bool // it has been added to digests.latest
 	abandoned bool
-	hurried   bool // see hurryFrom
+	hurried   bool // see hurryBytes
 
-	took  time.Duration // of the last slice
-	bytes int           // likewise
+	took  time.Duration // duration of the last slice
+	bytes int           // size of the last slice
 }
 
-// digests is the dumpSaver's part of all digests.
+// digests is the dumpSaver's state for all digests.
 type digests struct {
 	budget  repair.Budget
-	latest  map[int]*digest // by shard; earlier ones are abandoned
+	latest  map[int]*digest // the newest digest of each shard; older ones are abandoned
 	waiting []*digest
-	ticking bool // a digestTick is on its way
+	ticking bool // a digestTick is scheduled
 }
 
-// digestTick makes the dumpSaver look at the digests that wait.
+// digestTick makes the dumpSaver check the waiting digests.
 type digestTick struct{}
 
 func (*digest) toSaver()    {}
 func (digestTick) toSaver() {}
 
 const (
-	// A slice ends after so many steps of the cut, or bytes of items.
+	// A slice ends after digestSteps steps of the cut, or digestBytes of items.
 	digestSteps = 4
 	digestBytes = 256 << 10
 
 	digestTickPeriod = 50 * time.Millisecond
 
-	// digestsHold is the memory of cuts from which digests do not wait between their slices. They wait before they
-	// end instead, so that their share of the time stays the same.
+	// digestPressureBytes is the snapshot memory above which digests stop pausing between slices. They wait before
+	// reporting their result instead, so that their share of CPU time stays the same.
 	digestsHold = 1 << 20
 
-	// Each write takes a little longer while a cut is open. So once writers have copied hurryFrom bytes between two
-	// slices, the others follow after hurriedPause, and this digest also waits before it ends.
+	// Writes are slightly slower while a cut is open. Once writers have copied hurryBytes between two slices, the
+	// remaining slices are therefore only hurriedPause apart. Such a digest also waits before reporting its result.
 	hurryFrom    = 64 << 10
 	hurriedPause = 4 * time.Millisecond
 )
 
-// DigestShard computes CutPart.State without a snapshot, and so slowly that clients hardly notice. It shows the shard
-// after all entries that were applied before. done is called in a turn of an actor. ok is false if the shard is
-// incomplete, or if a later call has replaced this one.
+// DigestShard computes the same hash as CutPart.State, but without writing a snapshot, and slowly enough that clients
+// hardly notice. The hash covers all entries applied before the call. done is called on an actor. ok is false if the
+// shard is incomplete, or if a later call has superseded this one.
 func (n *Node) DigestShard(shard int, done func(sum uint64, ok bool)) {
 	a := n.shards[n.layout.Owner(shard)]
 	n.tellShard(shard, task(func() {
@@ -81,7 +81,7 @@ func (n *Node) DigestShard(shard int, done func(sum uint64, ok bool)) {
 	}))
 }
 
-// slice hashes the next items, in a turn of the shard actor.
+// slice hashes the next items. It runs on the shard actor.
 func (d *digest) slice() {
 	a, n := d.actor, d.actor.node
 	began := a.Elapsed()
@@ -112,7 +112,7 @@ func (d *digest) hashItems() {
 	d.items.Clear()
 }
 
-// take ends a slice. Its last items may have a value that is too long for a turn of a shard actor.
+// take finishes a slice by hashing its last items, which may include a value too large to hash on a shard actor.
 func (q *digests) take(n *Node, d *digest) {
 	if q.latest == nil {
 		q.latest = map[int]*digest{}
@@ -128,7 +128,7 @@ func (q *digests) take(n *Node, d *digest) {
 	q.resume(n)
 }
 
-// resume continues or ends the digests that need not wait any longer.
+// resume continues or completes the digests whose wait is over.
 func (q *digests) resume(n *Node) {
 	paid, pressed := q.budget.Paid(n.sys.Elapsed()), n.memory.cuts.Load() >= digestsHold
 	q.waiting = slices.DeleteFunc(q.waiting, func(d *digest) bool {

@@ -9,22 +9,22 @@ import (
 	"duva/cluster/internal/crossnode/homeevents"
 )
 
-// In a sharded cluster each node publishes the keyspace events of the home: see package homeevents. The actor of the
-// home's shard reports its progress through the pubsubQueue, so that the reports keep their order with the events.
+// In a sharded cluster, every node publishes the home shard's keyspace events (see package homeevents). The home
+// shard's actor reports its progress through the pubsubQueue, so that the reports stay in order with the events.
 
-// homeListeners drives the homeevents.Feed of a member, and implements its ports. The node actor owns it.
+// homeListeners drives a member's homeevents.Feed and implements its ports. It is owned by the node actor.
 type homeListeners struct {
-	homeevents.Cluster // nil: the node stands alone
+	homeevents.Cluster // nil on a standalone node
 	actor              *nodeActor
 	feed               *homeevents.Feed
 
-	wanted atomic.Bool // notify-keyspace-events selects some events
+	wanted atomic.Bool // notify-keyspace-events enables at least one event
 
-	// The difference of these numbers of events shows that the pubsubQueue has dropped some.
+	// Counts of events put into and taken from the pubsubQueue. A difference shows that the queue has dropped some.
 	queued atomic.Uint64
 	taken  uint64
 
-	origin homeevents.Position // of the replica's log
+	origin homeevents.Position // the position at which the local replica's log starts
 }
 
 func (h *homeListeners) start(a *nodeActor) {
@@ -32,30 +32,31 @@ func (h *homeListeners) start(a *nodeActor) {
 	h.feed = homeevents.New(h)
 }
 
-// mayAsk reports whether the node may take events from other nodes. Until its own log has split, that publishes all.
+// mayAsk reports whether the node may fetch events from other nodes. Until its own log has split, that log publishes
+// all events.
 func (h *homeListeners) mayAsk() bool {
 	n := h.actor.node
 	return h.wanted.Load() && n.layout.HasHome() && !n.Replicated() && h.actor.broadcaster.audience.Member
 }
 
-// inOrder lets the node actor call f after the events that have been queued. Any goroutine may call it.
+// inOrder makes the node actor call f after the events that are already queued. It is safe for concurrent use.
 func (h *homeListeners) inOrder(f func()) { h.actor.node.pubsubQueue.put(task(f)) }
 
-// HearHomeEvents passes on a frame that another node has given to Ports.HomeEvents. The node keeps the frame. Any
-// goroutine may call it.
+// HearHomeEvents delivers a frame that another node sent through Ports.HomeEvents. It takes ownership of frame, and is
+// safe for concurrent use.
 func (n *Node) HearHomeEvents(from [20]byte, frame []byte) {
 	h := &n.nodeActor.home
 	n.pubsubQueue.offer(task(func() { h.feed.Receive(from, frame) }), len(frame))
 }
 
-// configure follows notify-keyspace-events. The caller holds the tokens of all shard actors.
+// configure applies notify-keyspace-events. The caller must hold the tokens of all shard actors.
 func (h *homeListeners) configure(wanted bool) {
 	if h.Cluster == nil || h.wanted.Swap(wanted) == wanted {
 		return
 	}
 	n := h.actor.node
 	routes := n.shared.Routes()
-	if routes == nil { // the node is starting
+	if routes == nil { // the node is still starting
 		return
 	}
 	s := n.logOf(n.layout.Shard(0))
@@ -70,8 +71,8 @@ func (h *homeListeners) configure(wanted bool) {
 	h.inOrder(h.ask)
 }
 
-// begin lets a log note the events after an index, if it is that of the home and does not do so yet. report is
-// Feed.Begin or Feed.Continue. The log's actor calls begin and the next four methods.
+// begin starts passing the events after index to the feed, if s is the home shard's log and is not doing so already.
+// report is Feed.Begin or Feed.Continue. begin and the next four methods are called by the log's actor.
 func (h *homeListeners) begin(s *logState, index uint64, blank bool,
 	report func(*homeevents.Feed, homeevents.Position, bool)) {
 	layout := h.actor.node.layout
@@ -88,24 +89,24 @@ func (h *homeListeners) begin(s *logState, index uint64, blank bool,
 	h.noteLead(s, index)
 }
 
-// noteLead reports that the entries after an index are new, if this node leads the home.
+// noteLead tells the feed that the entries after index are new, if this node leads the home shard.
 func (h *homeListeners) noteLead(s *logState, index uint64) {
 	if s.HearsHome && s.Leads() {
 		h.inOrder(func() { h.feed.Lead(h.at(index)) })
 	}
 }
 
-// noteApplied reports the end of a span, whose events have been queued.
+// noteApplied tells the feed that a span of entries has been applied, and that its events are queued.
 func (h *homeListeners) noteApplied(s *logState) {
 	if !s.HearsHome {
 		return
 	}
 	index, queued := s.Index(), h.queued.Load()
 	h.inOrder(func() {
-		if !h.feed.Applying() { // the node has left the cluster of this log
+		if !h.feed.Applying() { // the node has left the cluster that this log belongs to
 			return
 		}
-		if h.taken != queued { // other nodes must not take this history for complete
+		if h.taken != queued { // events were dropped, so other nodes must not treat this history as complete
 			h.taken = queued
 			h.Missed(0)
 			h.feed.Continue(h.at(index), false)
@@ -114,7 +115,7 @@ func (h *homeListeners) noteApplied(s *logState) {
 	})
 }
 
-// noteSplit lets the child with the home continue the events of its parent.
+// noteSplit makes the child that contains the home continue its parent's event stream.
 func (h *homeListeners) noteSplit(parent, child *logState) {
 	child.term, child.HearsHome = parent.term, parent.HearsHome
 	if parent.Publishes && parent.Index() > 0 {
@@ -122,7 +123,7 @@ func (h *homeListeners) noteSplit(parent, child *logState) {
 	}
 }
 
-// noteReplaced reports that a replica is removed, or skips entries.
+// noteReplaced tells the feed that the replica is being removed, or is skipping entries.
 func (h *homeListeners) noteReplaced(s *logState) {
 	if s.HearsHome {
 		s.HearsHome = false
@@ -133,23 +134,24 @@ func (h *homeListeners) noteReplaced(s *logState) {
 	}
 }
 
-// isLogged reports whether all replicas of the home note an event. Any goroutine may call it.
+// isLogged reports whether e comes from the home shard's log, so that all of its replicas see it. It is safe for
+// concurrent use.
 func (h *homeListeners) isLogged(e *cache.Event) bool {
 	layout := h.actor.node.layout
-	if e.Message != cache.NoMessage || e.Logged.Index == 0 || e.Name == "keymiss" { // a log has no reads
+	if e.Message != cache.NoMessage || e.Logged.Index == 0 || e.Name == "keymiss" { // reads are not in the log
 		return false
 	}
 	return layout.HasHome() && !layout.Spreads([]byte(e.Key))
 }
 
-// noteQueued counts an event that is passed to the pubsubQueue.
+// noteQueued counts an event that is being put into the pubsubQueue.
 func (h *homeListeners) noteQueued(e *cache.Event) {
 	if h.isLogged(e) {
 		h.queued.Add(1)
 	}
 }
 
-// take passes an event to the Feed, and reports whether it belongs there.
+// take passes e to the Feed if it belongs there, and reports whether it did.
 func (h *homeListeners) take(e *cache.Event) bool {
 	if !h.feed.Applying() || !h.isLogged(e) {
 		return false
@@ -196,7 +198,7 @@ func (h *homeListeners) Publish(e homeevents.Event) {
 // Elapsed implements homeevents.Ports.
 func (h *homeListeners) Elapsed() time.Duration { return h.actor.node.sys.Elapsed() }
 
-// moment is a reading of the monotonic clock and of the wall clock.
+// moment is a reading of both the monotonic clock and the wall clock.
 type moment struct {
 	elapsed time.Duration
 	millis  int64
@@ -204,8 +206,8 @@ type moment struct {
 
 func (n *Node) moment() moment { return moment{n.sys.Elapsed(), n.sys.NowMillis()} }
 
-// since returns the longest time that may have passed after an earlier moment. The monotonic clock stops in a suspend,
-// and the wall clock may be set back.
+// since returns the larger of the two clocks' elapsed times since earlier. Neither is reliable alone: the monotonic
+// clock stops during a suspend, and the wall clock may be set back.
 func (m moment) since(earlier moment) time.Duration {
 	return max(m.elapsed-earlier.elapsed, time.Duration(m.millis-earlier.millis)*time.Millisecond)
 }
@@ -227,7 +229,7 @@ func (h *homeListeners) Missed(quiet time.Duration) {
 	}
 }
 
-// namesSpreadKeys reports whether a subscription to events names a spread key, or a prefix of spread-keys.
+// namesSpreadKeys reports whether a keyspace event subscription is for a spread key, or for a spread-keys prefix.
 func namesSpreadKeys(layout *cache.Layout, kind channelKind, name string) bool {
 	family, _, _ := strings.Cut(name, "@")
 	_, key, _ := strings.Cut(name, "__:")

@@ -10,35 +10,36 @@ import (
 	"duva/cluster/internal/crossnode/quota"
 )
 
-// With a log, evictions are commands in the log. Before the leader closes an entry, it compares the writes that wait with the room that
-// is left, and puts evictions for the difference in front of them. Writes without room wait: see commit.Pipeline.Allow.
+// On a node with a log, evictions are commands in that log. Before the leader closes an entry, it compares the pending
+// writes with the remaining room, and prepends enough evictions to cover the difference. Writes that do not fit have to
+// wait (see commit.Pipeline.Allow).
 //
-// The room of a node that stands alone follows from its memory. That of a shard in a cluster follows from the quotas of all nodes that
-// hold the shard: see package quota.
+// On a standalone node, the room depends on its own memory usage. In a cluster, a shard's room depends on the quotas of
+// all nodes that hold it (see package quota).
 
-// logMemory is the state with which the executor of a log keeps to maxmemory.
+// logMemory is the state that a log's executor uses to enforce maxmemory.
 type logMemory struct {
 	evictions job
-	request   request       // of the evictions
-	restUntil time.Duration // before which no eviction is proposed, because the last ones were refused, or none was found
+	request   request       // the request that carries the evictions
+	restUntil time.Duration // no evictions until then, because the last were refused or none was found
 	excess    excess
 
-	// Only in a cluster:
+	// The remaining fields are only used in a cluster.
 	grants    []quota.Grant
-	cold      cache.Coldness // as the leader has measured it
-	policyDue time.Duration  // see awaitsPolicy; 0: the nodes agree
+	cold      cache.Coldness // as measured by the leader
+	policyDue time.Duration  // see awaitsPolicy; 0 while the nodes agree
 	published shardFigures
 }
 
 // excess tracks a node that is well above maxmemory while it compresses values or frees deleted ones. The node evicts
 // nothing during that time, which can last for seconds after the limit was lowered.
 type excess struct {
-	limit int64 // quota.Room.Limit; 0: there is no excess
-	start int64 // the free memory minus the growth of the log, when the excess under that limit began
+	limit int64 // quota.Room.Limit, or 0 if there is no excess
+	start int64 // free memory minus the log's growth, when the excess over this limit began
 }
 
-// share returns the bytes that the writes of one log may take now. In total they get half of the memory that the node
-// frees, so its usage keeps falling. free is negative, and grown is the result of quota.Ledger.Grown.
+// share returns how many bytes one log's writes may use now. In total, they get half of the memory that the node frees,
+// so its usage keeps falling. free is negative, and grown is the result of quota.Ledger.Grown.
 func (e *excess) share(limit, free, grown int64) int64 {
 	if e.limit != limit {
 		*e = excess{limit: limit, start: free - grown}
@@ -46,11 +47,13 @@ func (e *excess) share(limit, free, grown int64) int64 {
 	return (free - grown - e.start) / 2
 }
 
-// proposedText limits the bytes of the keys that one entry evicts. The other bound is proposedItems, and two more for each write.
+// proposedText limits the total length of the key names that one entry evicts. The number of keys is limited to
+// proposedItems, plus two for each write.
 const proposedText = 256 << 10
 
-// allow renews the allowance of a log, and puts the evictions that its next entry needs in front of the writes. free is the memory
-// that this node has left. choose adds victims with the given bytes to the evictions, up to a number of items, and returns their bytes.
+// allow updates a log's write allowance, and puts the evictions that its next entry needs ahead of the writes. free is
+// this node's remaining memory. choose adds up to items victims to the evictions, aiming to free the given bytes, and
+// returns their total size.
 func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
 	if room != quota.Unlimited {
 		room.Slack = a.node.slackOfLog(room.Limit)
@@ -80,13 +83,14 @@ func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(b
 	})
 }
 
-// slackOfLog returns quota.Room.Slack under a limit. The logs of a node share the slack of a node without a log.
+// slackOfLog returns quota.Room.Slack for the given memory limit. A node's logs divide among them the slack that a node
+// without a log would have.
 func (n *Node) slackOfLog(limit int64) int64 {
 	logs := int64(max(1, len(n.logs.present())))
 	return min(max(limit/slackPart/logs, commit.SmallWrite), commit.EntryBytes)
 }
 
-// evictionsEnded notes that the evictions of a log have been applied, or have not.
+// evictionsEnded records that a log's proposed evictions have been either applied or refused.
 func (a *executor) evictionsEnded(s *logState) {
 	if s.Evicting = false; s.evictions.refused() {
 		s.restUntil = a.node.sys.Elapsed() + a.node.sweepPeriod()
@@ -103,11 +107,12 @@ func (l *shardLog) Prepare() {
 		least = min(least, g.Report.Free)
 	}
 	s.Ease(least)
-	if a.node.memory.freeing() { // no key is evicted meanwhile, so the reserves of the nodes may take seconds to return
+	// Nothing is evicted while memory is being freed, so the nodes' reserves may take seconds to recover.
+	if a.node.memory.freeing() {
 		room = room.WithReserves(s.grants, s.Ledger.Grown(), a.node.slackOfLog(room.Limit))
 	}
 	if room != quota.Unlimited && a.node.Replicated() {
-		room.Floor = 1 // no other shard could give way
+		room.Floor = 1 // there is no other shard to evict from
 		if a.awaitsPolicy(s) {
 			room.Floor = quota.Never
 		}
@@ -119,17 +124,19 @@ func (l *shardLog) Prepare() {
 		freed := a.choose(&s.evictions, s.Number, room.Floor, bytes, items)
 		if freed == 0 {
 			s.restUntil = a.node.sys.Elapsed() + reportRest/2
-			a.measure(s) // the nodes must learn that the shard has become warmer
+			a.measure(s) // tell the other nodes that the shard has become warmer
 		}
 		return freed
 	})
 }
 
-// policyTime limits the wait for a shared eviction policy. If the nodes still disagree then, the leader's counts.
+// policyTimeout is how long we wait for the nodes to agree on the eviction policy. After that, the leader's policy
+// applies.
 const policyTime = 3 * time.Second
 
-// awaitsPolicy reports whether this node's policy evicts while another node's does not, and only since a moment ago.
-// A node's new limit can arrive before or after the shared policy that the same CONFIG SET has changed.
+// awaitsPolicy reports whether this node's policy evicts while another node's does not, and the mismatch is less than
+// policyTimeout old. When one CONFIG SET changes both maxmemory and the shared policy, a node's new limit can arrive
+// before or after the policy.
 func (a *shardActor) awaitsPolicy(s *logState) bool {
 	keeps := func(g quota.Grant) bool { return g.Report.Keeps }
 	if !a.limits.evicts || !slices.ContainsFunc(s.grants, keeps) {
@@ -141,7 +148,7 @@ func (a *shardActor) awaitsPolicy(s *logState) bool {
 	return now < s.policyDue
 }
 
-// roomOf returns the room of a shard, and the memory that this node has left. The latter is newer than the node's own quota.
+// roomOf returns a shard's room, and this node's free memory, which is more recent than the node's own quota.
 func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
 	room, free = quota.Unlimited, quota.Unlimited.Credit
 	if len(s.grants) == 0 && a.limits.bytes == 0 {
@@ -167,7 +174,8 @@ func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
 	return room, free
 }
 
-// readReports translates new reports of the nodes into the grants of the actor's shards, and into the needs of those that it follows.
+// readReports processes new quota reports. It updates the grants of the actor's shards, and copies the leader's needs
+// for the shards that this node follows.
 func (a *shardActor) readReports() {
 	heard := a.node.quotas.heard.Load()
 	if heard == a.heard {
@@ -198,26 +206,26 @@ func (a *shardActor) readReports() {
 				continue
 			}
 			led = led || row.Leads && !own
-			if has(before, h.Report) { // the ledger may have forgotten its index by now
+			if has(before, h.Report) { // already processed, and the ledger may have forgotten its index by now
 				continue
 			}
 			if h.Limit != 0 {
 				s.grants = append(s.grants, s.Ledger.Grant(h.Report, row))
 			}
-			// The entries that this replica lacks may have made room for a large write already.
+			// Entries that this replica has not applied yet may already have made room for a large write.
 			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
 			if row.Leads && !own && !s.Leads() && !early {
 				s.cold, s.Target, s.Asked = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
 			}
 		}
-		a.awaitsPolicy(s) // its time also runs without writes
+		a.awaitsPolicy(s) // start its timeout even if there are no writes
 		if !led {
 			s.cold, s.Target, s.Asked = 0, s.Ledger.Grown(), 0
 		}
 	}
 }
 
-// logs visits the shards of an actor of a member.
+// logs iterates over the logs of a cluster member's shard actor.
 func (a *shardActor) logs(yield func(*logState) bool) {
 	for _, s := range a.ownLogs {
 		if !yield(s) {
@@ -233,7 +241,8 @@ func (a *shardActor) measure(s *logState) {
 	}
 }
 
-// publishFigures publishes the figures of a shard. The actor has published its usage since the last entry of the shard.
+// publishFigures publishes a shard's figures for the quotaActor. The actor must have published its memory usage since
+// the shard's last entry.
 func (s *logState) publishFigures() {
 	if s.Leads() && s.Writes() == 0 && !s.Writing() {
 		s.Target = s.Ledger.Grown()
@@ -244,7 +253,8 @@ func (s *logState) publishFigures() {
 	s.published.wants.Store(s.Wants())
 }
 
-// relieveShards is relief for a member: it lets each shard that the node leads act on the last reports.
+// relieveShards handles an eviction request (relief) on a cluster member. It makes each shard that this node leads act
+// on the latest reports.
 func (a *shardActor) relieveShards() {
 	a.readReports()
 	if a.limits.bytes != 0 && (a.ownReport == nil || a.ownReport.Limit != a.limits.bytes) {
@@ -285,7 +295,7 @@ func (j *journal) Prepare() {
 		room.Reach = limit
 	}
 	if n.memory.evictable() {
-		j.Ease(free) // a large write may need more than compression frees in a few seconds
+		j.Ease(free) // a large write may need more than compression can free in a few seconds
 	}
 	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
 		if n.pauses.still() || n.askCrowded() {
@@ -296,7 +306,7 @@ func (j *journal) Prepare() {
 				a.measureAll()
 			}
 		}
-		for range 2 * len(n.shards) { // each actor that has no cold keys left corrects its coldness
+		for range 2 * len(n.shards) { // an actor that runs out of cold keys updates its coldness
 			a := n.coldestOf(n.owners)
 			if a == nil || freed >= bytes || len(j.evictions.items) >= items {
 				break

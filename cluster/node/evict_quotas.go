@@ -11,30 +11,30 @@ import (
 	"duva/config"
 )
 
-// quotaActor keeps a member of a cluster within its maxmemory. Only the leader of a shard admits writes and evicts
-// keys, so a follower cannot free memory by itself, and would otherwise grow without a limit. So the actor divides the
-// node's free memory among its shards, and reports these quotas to the other members: see package quota.
+// quotaActor keeps a cluster member within its maxmemory. Only a shard's leader admits writes and evicts keys, so a
+// follower cannot free memory on its own, and would otherwise grow without bound. This actor therefore divides the
+// node's free memory among its shards, and reports the resulting quotas to the other members (see package quota).
 //
-// It holds no shard actor, so a busy shard delays no other one. The shard actors publish their figures in shardFigures,
-// and read the reports from heard. While no member has a maxmemory, the actor does nothing.
+// It never holds a shard actor, so one busy shard cannot delay the others. Instead, the shard actors publish their
+// figures in shardFigures, and read the reports from heard. The actor is idle while no member has a maxmemory.
 //
-// Mailbox: a report that finds it full is dropped, because the next one replaces it.
+// Mailbox: if it is full, a report is dropped, because the next one supersedes it.
 type quotaActor struct {
 	node *Node
 	ref  actor.Ref[quotaMessage]
 
-	heard  atomic.Pointer[[]heardReport] // the last report of each node that is still valid, this one's included; never nil
-	urgent atomic.Bool                   // an urgentReport is on its way
+	heard  atomic.Pointer[[]heardReport] // each node's latest unexpired report, including ours; never nil
+	urgent atomic.Bool                   // an urgentReport is in the mailbox
 
 	limited    time.Duration // until when some member is known to have a maxmemory
-	sent       time.Duration // when the last report left
-	ticking    bool          // a reportDue of the period is on its way
-	hurrying   bool          // an earlier one is on its way
+	sent       time.Duration // when the last report was sent
+	ticking    bool          // the periodic reportDue is scheduled
+	hurrying   bool          // an early reportDue is scheduled
 	nextUrgent bool          // the next report is urgent
 	stall      quota.Stall
 }
 
-// heardReport is a report, with the node that has sent it. The zero id stands for this node.
+// heardReport is a report together with its sender. The zero ID means this node.
 type heardReport struct {
 	*quota.Report
 	from  [20]byte
@@ -46,7 +46,7 @@ type quotaMessage interface{ toQuotas() }
 
 type (
 	reportDue    struct{ early bool }
-	urgentReport struct{} // writes of this node wait for room, it exceeds its limit, or its limit has changed
+	urgentReport struct{} // this node has writes waiting for room, is over its limit, or has a new limit
 )
 
 func (heardReport) toQuotas()  {}
@@ -55,14 +55,15 @@ func (urgentReport) toQuotas() {}
 
 const (
 	reportPeriod = 100 * time.Millisecond
-	reportRest   = 4 * time.Millisecond // the least time between two reports
-	reportTerm   = time.Second          // for which a report is valid. So long a silent node may keep a shard from growing
+	reportRest   = 4 * time.Millisecond // minimum time between two reports
+	// reportTTL is how long a report stays valid, and so how long a silent node can keep a shard from growing.
+	reportTerm   = time.Second
 	quotaMailbox = 1024
 )
 
-// shardFigures has the figures of one shard of a member for the quotaActor. The shard's actor publishes them.
+// shardFigures holds the figures that a shard's actor publishes for the quotaActor.
 type shardFigures struct {
-	index atomic.Uint64 // of the last entry whose memory the actor has published
+	index atomic.Uint64 // the last entry included in the published memory usage
 	leads atomic.Bool
 	cold  atomic.Uint64 // quota.Need.Cold
 	wants atomic.Int64  // quota.Need.Wants
@@ -74,8 +75,8 @@ func (n *Node) startQuotas() {
 	n.quotas.ref = actor.Spawn[quotaMessage](n.sys, "quotas", quotaMailbox, n.quotas)
 }
 
-// HearMemory passes on the bytes that another member has given to Ports.TellMemory. Without bytes, it reports that the member cannot be
-// reached, so that no write waits for its memory. Any goroutine may call it.
+// HearMemory delivers a report that another member sent through Ports.TellMemory. A nil report means that the member is
+// unreachable, so that writes stop waiting for its memory. It is safe for concurrent use.
 func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 	m := heardReport{from: from}
 	if report != nil {
@@ -88,7 +89,7 @@ func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 	return nil
 }
 
-// reportUrgently sends the next report early, and asks the other members to do so too. Any goroutine may call it.
+// reportUrgently sends the next report early, and asks the other members to do the same. It is safe for concurrent use.
 func (q *quotaActor) reportUrgently() {
 	if q.urgent.CompareAndSwap(false, true) && !q.ref.Tell(urgentReport{}) {
 		q.urgent.Store(false)
@@ -118,7 +119,8 @@ func (q *quotaActor) Receive(m quotaMessage) {
 	}
 	if !q.ticking && now < q.limited {
 		q.ticking = true
-		actor.After(q.node.sys, reportPeriod-now%reportPeriod, q.ref, quotaMessage(reportDue{})) // together with the sweeps
+		// Align the reports with the expiration cycle.
+		actor.After(q.node.sys, reportPeriod-now%reportPeriod, q.ref, quotaMessage(reportDue{}))
 	}
 }
 
@@ -134,7 +136,7 @@ func (q *quotaActor) hurry(now time.Duration) {
 	}
 }
 
-// hear replaces the report of a node, drops those that are too old, and lets the shard actors read the others.
+// hear replaces a node's report, drops expired reports, and tells the shard actors to read the rest.
 func (q *quotaActor) hear(m heardReport, now time.Duration) {
 	before := *q.heard.Load()
 	heard := slices.DeleteFunc(slices.Clone(before), func(h heardReport) bool { return h.from == m.from || h.until <= now })
@@ -142,7 +144,7 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 		m.until = now + reportTerm
 		heard = append(heard, m)
 		if m.Limit != 0 {
-			q.limited = m.until + reportPeriod // a last turn drops the report
+			q.limited = m.until + reportPeriod // one more tick is needed to drop the report
 		}
 	}
 	q.heard.Store(&heard)
@@ -151,7 +153,7 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 	}
 }
 
-// report divides the memory of this node, and sends the result to all members.
+// report divides this node's memory among its shards, and sends the result to all members.
 func (q *quotaActor) report(now time.Duration) {
 	n, cfg := q.node, q.node.Config()
 	r := &quota.Report{Limit: cfg.MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.nextUrgent}
@@ -172,7 +174,7 @@ func (q *quotaActor) report(now time.Duration) {
 		r.Free = room
 		r.Floor = quota.Divide(used+room, used, needs, quotas)
 		for i, bytes := range quotas {
-			if n.memory.freeing() { // memory is about to be free without any eviction
+			if n.memory.freeing() { // memory is about to be freed without evictions
 				bytes = max(0, bytes)
 			}
 			r.Rows[i].Quota = bytes
@@ -181,24 +183,24 @@ func (q *quotaActor) report(now time.Duration) {
 	if tell := n.ports.TellMemory; tell != nil {
 		told := *r
 		if q.stalled(r, now) {
-			told.Limit = 0 // the others treat this node as if it were silent
+			told.Limit = 0 // the others then treat this node as if it were silent
 		}
 		tell(told.Encode())
 	}
 	q.hear(heardReport{Report: r}, now)
 }
 
-// stalled reports whether this node must withdraw its quotas: see quota.Stall. A replicated cluster never needs that,
-// because its only shard can always evict its own keys.
+// stalled reports whether this node must withdraw its quotas (see quota.Stall). That is never necessary in a replicated
+// cluster, whose only shard can always evict its own keys.
 func (q *quotaActor) stalled(own *quota.Report, now time.Duration) bool {
 	behind := slices.ContainsFunc(*q.heard.Load(), func(h heardReport) bool { return own.Behind(h.Report) })
 	return q.stall.Note(own, behind, now) && !q.node.Replicated()
 }
 
-// The nodes split a shard at slightly different times. Until a node reports quotas for the children, they share the
-// one of their parent. So a full cluster neither stops its writes nor exceeds its limits.
+// Nodes split a shard at slightly different times. Until a node reports quotas for the children, they share their
+// parent's quota, so that a full cluster neither stops accepting writes nor exceeds its limits.
 
-// inheritMemory gives one of several children its share of the grants that its parent had.
+// inheritMemory gives a child shard an equal share of its parent's grants.
 func (s *logState) inheritMemory(parent *logState, grants []quota.Grant, children int) {
 	grown := parent.Ledger.Grown()
 	for _, g := range grants {
@@ -209,7 +211,8 @@ func (s *logState) inheritMemory(parent *logState, grants []quota.Grant, childre
 	s.publishFigures()
 }
 
-// rowOf returns the row of a report about a shard, or nil if its node holds neither the shard nor its parent.
+// rowOf returns r's row for a shard, falling back to an equal share of the parent's row. It returns nil if the
+// reporting node holds neither.
 func (q *quotaActor) rowOf(r *quota.Report, shard int) *quota.Row {
 	row := r.Row(shard)
 	parent, isChild := q.node.layout.Parent(shard)
@@ -225,8 +228,8 @@ func (q *quotaActor) rowOf(r *quota.Report, shard int) *quota.Row {
 	return &share
 }
 
-// holds reports whether this node has a replica of a shard. The routes may still show its parent, or already its
-// children. Any goroutine may call it.
+// holds reports whether this node has a replica of a shard, even if the routes still show its parent, or already show
+// its children. It is safe for concurrent use.
 func (q *quotaActor) holds(shard int) bool {
 	n, routes := q.node, q.node.shared.Routes()
 	if routes == nil || !n.layout.Names(shard) {
@@ -235,8 +238,8 @@ func (q *quotaActor) holds(shard int) bool {
 	return routes.Shards[routes.Layout.Shard(n.layout.FirstSlot(shard))].Held
 }
 
-// ignores reports whether the quotas of a shard are of no use to this node. Splits create far more shards than one
-// node holds, and it must not work for each of them at each report. Any goroutine may call it.
+// ignores reports whether a shard's quotas are irrelevant to this node. Splits create far more shards than one node
+// holds, and it must not do work for each of them on every report. It is safe for concurrent use.
 func (q *quotaActor) ignores(shard int) bool {
 	s := q.node.logOf(shard)
 	return shard >= q.node.layout.Shards && !q.holds(shard) && (s == nil || !s.published.leads.Load())

@@ -12,20 +12,20 @@ import (
 	"duva/config"
 )
 
-// LRU and LFU need to know which keys are read, but reads are not in the log. Any replica of a shard may have to evict
-// its keys next: as a new leader, or for its own writes in a replicated cluster. It would then take hot keys for cold
-// ones. So each node tells the other replicas which keys its clients have read.
+// LRU and LFU need to know which keys are read, but reads are not in the log. Any replica of a shard may be the next to
+// evict its keys, either as a new leader or for its own writes in a replicated cluster, and it would then mistake hot
+// keys for cold ones. Each node therefore tells the other replicas which keys its clients have read.
 //
 //	readLister --+                one frame for each peer               +--> readLister
 //	readLister --+--> readRelay ---------------------------> readRelay --+--> readLister
 
 const (
-	mostHeardLists = 64                   // that wait for an actor; further ones are dropped
-	gatherTime     = 5 * time.Millisecond // for which the first list of a period waits for those of other actors
-	ledPart        = 3                    // a node usually leads one in three of its replicas, and only these have reads
+	mostHeardLists = 64                   // lists queued for an actor beyond this are dropped
+	gatherTime     = 5 * time.Millisecond // how long a period's first list waits for the other actors' lists
+	ledPart        = 3                    // a node usually leads 1/3 of its replicas, and only those get reads
 )
 
-// startReadRelay connects the shard actors with Ports.Hints.
+// startReadRelay connects the shard actors to Ports.Hints.
 func (n *Node) startReadRelay() {
 	if n.ports.Hints == nil {
 		return
@@ -37,17 +37,18 @@ func (n *Node) startReadRelay() {
 	}
 }
 
-// readLister lists the reads of one shard actor, and records those of other nodes. It belongs to that actor.
+// readLister collects one shard actor's reads, and applies the reads reported by other nodes. It is owned by that
+// actor.
 type readLister struct {
 	actor   *shardActor
 	relay   *readRelay
-	ticking bool         // a tick is on its way
-	buffer  []byte       // memory for the next list
-	queued  atomic.Int32 // lists of other nodes in the actor's mailbox
+	ticking bool         // a tick is scheduled
+	buffer  []byte       // buffer for the next list
+	queued  atomic.Int32 // number of other nodes' lists in the actor's mailbox
 }
 
-// needed reports whether other nodes decide by the reads of this one: they evict keys, and refresh those of origins
-// that are in use. It does not depend on maxmemory, which any node may lower.
+// needed reports whether other nodes need this node's reads, either to evict keys or to refresh the origin keys that
+// are in use. It ignores maxmemory, because any node may lower it.
 func (l *readLister) needed() bool {
 	cfg := l.actor.node.Config()
 	order := evictionOf(cfg).Order
@@ -55,7 +56,8 @@ func (l *readLister) needed() bool {
 	return byUse && cfg.MaxMemoryPolicy != config.NoEviction || len(cfg.Origins) > 0
 }
 
-// wake starts the ticks if they are needed. The first one runs at once, because it begins the list. l may be nil.
+// wake starts the ticks if they are needed. The first tick runs immediately, because it starts the recording of reads.
+// l may be nil.
 func (l *readLister) wake() {
 	if l != nil && !l.ticking && l.needed() {
 		l.tick()
@@ -75,12 +77,13 @@ func (l *readLister) tick() {
 		l.relay.ref.Tell(ownReads(bytes.Clone(l.buffer)))
 	}
 	if l.ticking {
-		pause := clienthints.Period - n.sys.Elapsed()%clienthints.Period // together with the sweeps and the other actors
+		// Align the ticks with the expiration cycle and with the other actors.
+		pause := clienthints.Period - n.sys.Elapsed()%clienthints.Period
 		actor.After(n.sys, pause, n.shardRefs[l.actor.owner], shardMessage(task(l.tick)))
 	}
 }
 
-// time returns the latest time at which a command of the actor takes effect now.
+// time returns the latest current time among the actor's logs.
 func (l *readLister) time() (now cache.Millis) {
 	for _, s := range l.actor.ownLogs {
 		now = max(now, s.Time())
@@ -88,7 +91,7 @@ func (l *readLister) time() (now cache.Millis) {
 	return now
 }
 
-// offer sends the actor a list with reads of its keys. Any goroutine may call it.
+// offer sends the actor a list of reads of its keys. It is safe for concurrent use.
 func (l *readLister) offer(list []byte) {
 	record := func() {
 		l.queued.Add(-1)
@@ -99,19 +102,19 @@ func (l *readLister) offer(list []byte) {
 	}
 }
 
-// readRelay sorts the reads of this node by peer, and those of other nodes by shard actor.
+// readRelay groups this node's reads by peer, and other nodes' reads by shard actor.
 //
-// Mailbox: a list of each shard actor, and mostHeardLists frames. Further ones are dropped.
+// Mailbox: one list per shard actor, plus mostHeardLists frames. Anything beyond that is dropped.
 type readRelay struct {
 	node     *Node
 	ref      actor.Ref[relayMessage]
 	reads    *clienthints.Reads
-	gathered [][]byte // lists of shard actors; unless it is empty, a sendReads is on its way
+	gathered [][]byte // the shard actors' lists; if there are any, a sendReads is scheduled
 
-	outgoing map[clienthints.NodeID]*[]byte // memory for byPeer, whose result is valid until its next call
+	outgoing map[clienthints.NodeID]*[]byte // buffers for byPeer, whose result is valid until its next call
 }
 
-// The messages of a readRelay. Their memory passes to it.
+// Messages to a readRelay, which takes ownership of their memory.
 type (
 	relayMessage interface{ toRelay() }
 
@@ -143,8 +146,8 @@ func (r *readRelay) Receive(m relayMessage) {
 	}
 }
 
-// byPeer returns for each peer the reads of the shards that it holds. The lists take turns, because the hottest keys
-// tend to come first in each, and a slow link carries only the beginning of the result.
+// byPeer returns, for each peer, the reads of the shards that it holds. It interleaves the lists, because the hottest
+// keys tend to come first in each, and a slow link only carries the beginning of the result.
 func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
 	layout, links, result := r.node.layout, r.node.ports.Hints, map[clienthints.NodeID][]byte{}
 	if r.node.Replicated() {
@@ -154,7 +157,7 @@ func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
 		}
 		return result
 	}
-	var holders [][]*[]byte // by shard, the lists of its peers; nil: not looked up yet
+	var holders [][]*[]byte // per shard, its peers' outgoing lists; nil until looked up
 	for len(lists) > 0 {
 		for i, list := range lists {
 			read, key, rest := cache.CutRead(list)
@@ -182,7 +185,7 @@ func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
 	return result
 }
 
-// listsFor returns the outgoing lists of some peers. The result is never nil.
+// listsFor returns the outgoing lists for peers. The result is never nil.
 func (r *readRelay) listsFor(peers []clienthints.NodeID) []*[]byte {
 	lists := make([]*[]byte, len(peers))
 	for i, id := range peers {
@@ -194,7 +197,7 @@ func (r *readRelay) listsFor(peers []clienthints.NodeID) []*[]byte {
 	return lists
 }
 
-// distribute passes the reads of another node to the owners of their keys.
+// distribute passes another node's reads to the shard actors that own the keys.
 func (r *readRelay) distribute(list []byte) {
 	layout, parts := r.node.layout, [][]byte{list}
 	if layout.Owners > 1 {

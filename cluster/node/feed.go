@@ -20,30 +20,31 @@ import (
 	"duva/resp"
 )
 
-// replicaFeed lets Redis or Valkey follow this node with REPLICAOF, for example to migrate away from Duva. Such a
-// replica cannot read the log. It needs a dump, and then each later write as a command: see package feed. The dump and
-// that stream must begin at the same instant, or the replica would miss a write or run one twice.
+// replicaFeed lets Redis or Valkey replicate from this node with REPLICAOF, for example to migrate away from Duva. Such
+// a replica cannot read our log. It needs an RDB file, followed by a stream of all later writes as commands (see
+// package feed). The file and the stream must start at the same instant, or the replica would miss a write or apply one
+// twice.
 //
-// The keyspace produces the stream only from the first full sync on, and until no replica has been connected for
-// repl-backlog-ttl. So a node without such replicas pays nothing.
+// The keyspace only produces the stream from the first full sync until no replica has been connected for
+// repl-backlog-ttl, so a node without such replicas pays nothing.
 type replicaFeed struct {
 	feed.Feed
 	node        *Node
 	definitions sync.Mutex // see feed_definitions.go
 
-	// The node actor owns these.
-	active bool          // the keyspace sends its effects to the feed
-	unread time.Duration // for which no replica has been connected
-	outage time.Duration // for which the node has been unable to serve replicas
-	quiet  time.Duration // since the last PING
+	// The remaining fields are owned by the node actor.
+	active bool          // the keyspace is sending its effects to the feed
+	unread time.Duration // how long no replica has been connected
+	outage time.Duration // how long the node has been unable to serve replicas
+	quiet  time.Duration // time since the last PING
 }
 
 const (
-	feedPingPeriod = 10 * time.Second // as in Redis, whose replicas wait for a minute
-	feedGrace      = 5 * time.Second  // an election does not close the links
+	feedPingPeriod = 10 * time.Second // as in Redis, whose replicas time out after a minute
+	feedGrace      = 5 * time.Second  // keeps the links open during an election
 )
 
-// The reasons for which a node does not serve a replica.
+// Reasons why a node cannot serve a replica.
 var (
 	errKeysReplaced = errors.New("this node has replaced its keys by a snapshot")
 	errFeedUnread   = errors.New("no replica has connected within repl-backlog-ttl")
@@ -57,7 +58,7 @@ var (
 const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream, so Redis cannot be its replica: " +
 	"use redis-cli --cluster backup, or GET /api/backup"
 
-// unavailable returns the reason why the keys of this node may be incomplete, or nil.
+// unavailable returns the reason why this node's data may be incomplete, or nil.
 func (f *replicaFeed) unavailable() error {
 	n := f.node
 	switch routes := n.shared.Routes(); {
@@ -74,12 +75,13 @@ func (f *replicaFeed) unavailable() error {
 	return nil
 }
 
-// ResumeFeed begins the partial sync of a client with Sync.Follows. It returns nil if the client needs BeginFeed. The
-// driver must close the reader.
+// ResumeFeed starts a partial sync for a client that sent PSYNC (Sync.Follows). It returns nil if the client needs a
+// full sync with BeginFeed. The driver must close the reader.
 func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed.Resume(*c.sync.replica) }
 
-// BeginFeed begins the full sync of a client with Sync.Follows. It passes on a dump as BackupAll does. Unless the only
-// part has an error, attached first gets the reader for the writes after the dump, which the driver must close.
+// BeginFeed starts a full sync for a client that sent PSYNC (Sync.Follows). It delivers an RDB file in parts, as
+// BackupAll does. Before the first part, it calls attached with a reader for the subsequent writes, which the driver
+// must close. If the sync cannot start, attached is not called, and the only part holds the error.
 func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, next func())) bool {
 	n, replica := c.node, *c.sync.replica
 	s := n.newBackup(Whole, to)
@@ -97,8 +99,8 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 	return true
 }
 
-// afterAcknowledged calls then when a standalone or replicated node has all writes and definitions that any node has
-// acknowledged, whatever the setting reads says. then holds the tokens of all actors.
+// afterAcknowledged calls then once this standalone or replicated node has every write and definition that any node has
+// acknowledged, regardless of the reads setting. then runs with the tokens of all actors held.
 func (n *Node) afterAcknowledged(then func(error)) {
 	if !n.Replicated() {
 		n.holdAll(0, func() { then(nil) })
@@ -118,7 +120,8 @@ func (n *Node) afterAcknowledged(then func(error)) {
 	})
 }
 
-// beginFullSync begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
+// beginFullSync starts the snapshot and attaches the reader at the same instant. The caller must hold the tokens of all
+// actors.
 func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
 	n, err := f.node, f.unavailable()
 	if err != nil {
@@ -143,12 +146,12 @@ func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached 
 	return nil
 }
 
-// configure puts the limits of the feed in force.
+// configure applies the feed's limits.
 func (f *replicaFeed) configure(cfg *config.Config) {
 	f.SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
 }
 
-// maintain runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
+// maintain runs once per tickPeriod. It keeps the links alive, and ends the feed if no one is reading it.
 func (f *replicaFeed) maintain() {
 	n := f.node
 	f.Tick(tickPeriod)
@@ -176,16 +179,16 @@ func (f *replicaFeed) maintain() {
 	}
 }
 
-// stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all
-// actors.
+// stopEffects stops the keyspace from sending effects, unless another replica has connected in the meantime. The caller
+// must hold the tokens of all actors.
 func (f *replicaFeed) stopEffects() {
 	if !f.active {
 		f.node.all.SendEffects(nil)
 	}
 }
 
-// infoReplication writes the section Replication. In a cluster the fields of Redis describe the other nodes, so the
-// replicas that follow with PSYNC have fields of their own.
+// infoReplication writes INFO's Replication section. In a cluster, the standard Redis fields describe the other nodes,
+// so PSYNC replicas get separate fields.
 func infoReplication(a *nodeActor, w *facts) {
 	s := a.node.feed.State()
 	if a.node.Clustered() {
@@ -204,7 +207,7 @@ func infoReplication(a *nodeActor, w *facts) {
 	w.add("feed_backlog_bytes", s.End-s.First)
 }
 
-// infoMaster writes the fields of Redis for a standalone server.
+// infoMaster writes the standard Redis replication fields for a standalone server.
 func infoMaster(a *nodeActor, w *facts, s feed.State) {
 	active := int64(handler.Flag(s.History != ""))
 	w.add("role", "master")
@@ -240,7 +243,7 @@ func infoSyncs(a *nodeActor, w *facts) {
 	w.add("sync_partial_err", syncs.Missed)
 }
 
-// role is ROLE for a standalone server.
+// role implements ROLE for a standalone server.
 func role(a *nodeActor, _ *Client, call *cache.Call) {
 	s := a.node.feed.State()
 	call.Reply.Array(3)

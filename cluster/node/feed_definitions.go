@@ -10,10 +10,10 @@ import (
 	"duva/resp"
 )
 
-// Several actors change the libraries and indexes, and hold no shard meanwhile. So a mutex orders these changes with
-// the beginning of a full sync.
+// Several actors modify the libraries and indexes, without holding any shard. A mutex therefore orders these changes
+// relative to the start of a full sync.
 
-// storeLibraries replaces the libraries of this node.
+// storeLibraries replaces this node's libraries, and sends the difference to Redis replicas.
 func (n *Node) storeLibraries(all *script.Libraries) {
 	f := n.feed
 	f.definitions.Lock()
@@ -24,7 +24,7 @@ func (n *Node) storeLibraries(all *script.Libraries) {
 	n.shared.Scripts.SetLibraries(all)
 }
 
-// store replaces the indexes of this node.
+// store replaces this node's indexes, and sends the difference to Redis replicas.
 func (x *indexes) store(all *indexset.Set) {
 	f := x.node.feed
 	f.definitions.Lock()
@@ -35,8 +35,8 @@ func (x *indexes) store(all *indexset.Set) {
 	}
 }
 
-// sendsDefinitions reports whether replicas get the changes of definitions. A node that has left its cluster drops all
-// of them, which the replicas must not repeat.
+// sendsDefinitions reports whether changes to definitions should be sent to replicas. A node that has left its cluster
+// drops all definitions, and its replicas must not do the same, so in that case it ends the feed.
 func (f *replicaFeed) sendsDefinitions() bool {
 	routes := f.node.shared.Routes()
 	if routes != nil && !routes.Member {
@@ -45,7 +45,7 @@ func (f *replicaFeed) sendsDefinitions() bool {
 	return f.State().History != ""
 }
 
-// attachReplica returns a new reader, and the header of a dump with the definitions at its offset.
+// attachReplica returns a new reader, and an RDB header that contains the definitions as of the reader's offset.
 func (f *replicaFeed) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
 	n := f.node
 	f.definitions.Lock()
@@ -57,7 +57,8 @@ func (f *replicaFeed) attachReplica(replica feed.Replica) (*feed.Reader, []byte)
 	return reader, n.BackupHeader()
 }
 
-// sendLibraries sends the difference of two sets. Deletions come first, because a function may have moved.
+// sendLibraries sends the commands that turn before into after. Deletions come first, because a function may have moved
+// to another library.
 func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
 	lacks := func(all *script.Libraries, l *script.Library) bool {
 		return all.Get(l.Name) == nil || all.Get(l.Name).Text != l.Text
@@ -83,7 +84,8 @@ func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
 	}
 }
 
-// sendIndexes sends the difference of two sets. Redis has forms for replicas that succeed if there is nothing to do.
+// sendIndexes sends the commands that turn before into after. For Redis, it uses the idempotent variants that are meant
+// for replicas.
 func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 	create, drop, unalias := "FT._CREATEIFNX", "FT._DROPINDEXIFX", "FT._ALIASDELIFX"
 	if f.ServesValkey() {
@@ -94,11 +96,11 @@ func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 	}
 	for _, d := range before.All() {
 		if lacks(after, d) {
-			f.Append(resp.AppendCommandString(nil, drop, d.Name())) // with its aliases
+			f.Append(resp.AppendCommandString(nil, drop, d.Name())) // also drops its aliases
 			continue
 		}
 		for _, alias := range d.Aliases {
-			// An alias that moves is only updated, so that searches with it never fail.
+			// An alias that moves is updated rather than deleted, so that searches that use it never fail.
 			if !slices.Contains(after.Get(d.Name()).Aliases, alias) && after.Holder(alias) == nil {
 				f.Append(resp.AppendCommandString(nil, unalias, alias))
 			}

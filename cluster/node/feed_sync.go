@@ -12,25 +12,25 @@ import (
 	"duva/persist/rdb"
 )
 
-// redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
-// connection. A replica sends PSYNC instead, and then receives all later writes too: see replicaFeed.
+// redis-cli --rdb takes a backup by sending the replica commands REPLCONF and SYNC. The server sends an RDB file and
+// closes the connection. A real replica sends PSYNC instead, and also receives all later writes (see replicaFeed).
 
-// Sync is what a client has asked for with REPLCONF and SYNC.
+// Sync is what a client has requested with REPLCONF and SYNC or PSYNC.
 type Sync struct {
-	Asked     bool // SYNC has ended the session: the driver sends the dump, and then closes the connection
-	Marked    bool // the client accepts a dump that ends with a mark, instead of one that begins with its length
-	Functions bool // the client wants no keys
-	Follows   bool // the command was PSYNC: see Client.ResumeFeed
+	Asked     bool // the session has ended; for SYNC, the driver sends the RDB file and closes the connection
+	Marked    bool // the client accepts an EOF marker instead of a length prefix
+	Functions bool // the client wants only functions, no keys
+	Follows   bool // the command was PSYNC; see Client.ResumeFeed
 
-	possible  bool // the driver can send a dump
+	possible  bool // the driver is able to send an RDB file
 	handshake handshake
-	replica   *feed.Replica // nil: the client is none
+	replica   *feed.Replica // nil unless the client is a replica
 }
 
-// AllowSync notes that the client's driver can send a dump: see Sync. Call it before Open.
+// AllowSync declares that the client's driver can send an RDB file (see Sync). It must be called before Open.
 func (c *Client) AllowSync() { c.sync.possible = true }
 
-// Sync returns the client's request for a dump. Only the driver may call it, while no round is under way.
+// Sync returns the client's sync request. Only the driver may call it, and only between rounds.
 func (c *Client) Sync() Sync { return c.sync }
 
 const (
@@ -49,7 +49,7 @@ var syncCommands = []command{
 		Traits: trait.ThisNode, Summary: "Describes a replica, or sets the form and content of the dump that SYNC sends.", Syntax: "[option value [option value ...]]"}},
 }
 
-// replconf: REPLCONF [option value ...]
+// replconf implements REPLCONF [option value ...].
 func replconf(_ *nodeActor, c *Client, call *cache.Call) {
 	if len(call.Args)%2 == 0 {
 		call.Reply.Error(cache.ErrSyntax)
@@ -68,19 +68,19 @@ func replconf(_ *nodeActor, c *Client, call *cache.Call) {
 		case cache.Is(option, "rdb-filter-only"):
 			call.Reply.Error("ERR rdb-filter-only knows only the value functions")
 			return
-		case cache.Is(option, "version"): // Redis does not send it
+		case cache.Is(option, "version"): // only Valkey sends this
 			c.asReplica().Server = feed.Valkey
 		case cache.Is(option, "listening-port"):
 			port, _ := cache.ParseInt(value)
 			c.asReplica().Port = int(port)
-		default: // all other options concern the stream of writes, and none changes it
+		default: // the other options are about the replication stream, but none of them affects ours
 			c.asReplica()
 		}
 	}
 	call.Reply.OK()
 }
 
-// syncDump: SYNC
+// syncDump implements SYNC.
 func syncDump(_ *nodeActor, c *Client, call *cache.Call) {
 	switch {
 	case c.sync.replica != nil:
@@ -101,7 +101,7 @@ func (c *Client) ReadsAllKeys() bool {
 	return user == nil || user.ReadsAllKeys()
 }
 
-// psync: PSYNC replicationid offset
+// psync implements PSYNC replicationid offset.
 func psync(a *nodeActor, c *Client, call *cache.Call) {
 	replica := c.asReplica()
 	next, isNumber := cache.ParseInt(call.Args[2])
@@ -117,7 +117,7 @@ func psync(a *nodeActor, c *Client, call *cache.Call) {
 	case !c.ReadsAllKeys():
 		call.Reply.Error("NOPERM PSYNC sends all keys, so the user needs the right to read all of them")
 	case unfit != nil:
-		call.Reply.Error("NOMASTERLINK " + unfit.Error()) // after ERR, Redis would try SYNC
+		call.Reply.Error("NOMASTERLINK " + unfit.Error()) // after an ERR reply, Redis would fall back to SYNC
 	default:
 		replica.History, replica.Next = session.Shown(call.Args[1]), next
 		replica.Age = c.sync.handshake.age(replica.Server)
@@ -127,7 +127,7 @@ func psync(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// asReplica notes that the client is a replica, and returns what it has told so far.
+// asReplica marks the client as a replica, and returns what it has reported about itself so far.
 func (c *Client) asReplica() *feed.Replica {
 	if c.sync.replica == nil {
 		host, _, _ := net.SplitHostPort(c.addr)
@@ -136,12 +136,12 @@ func (c *Client) asReplica() *feed.Replica {
 	return c.sync.replica
 }
 
-// handshake is what the REPLCONF of a replica shows of its version. An old server cannot load newer values, such as the
-// TTLs of fields, and Redis does not tell its version. So the node infers it from the capabilities.
+// handshake holds what a replica's REPLCONF commands reveal about its version. An old server cannot load newer data,
+// such as hash field TTLs. Redis does not report its version, so we infer it from the capabilities.
 type handshake struct {
-	psync2     bool  // each Redis and Valkey has this capability, unlike most tools
-	rdbChannel bool  // Redis has this one from 8.0 on, unless repl-rdb-channel is off
-	major      int64 // only Valkey tells it, from 8.0 on
+	psync2     bool  // sent by every Redis and Valkey, but not by most tools
+	rdbChannel bool  // sent by Redis 8.0 and later, unless repl-rdb-channel is off
+	major      int64 // major version; only sent by Valkey 8.0 and later
 }
 
 // valkeyWithFieldTTLs is the first major version of Valkey that has HPEXPIREAT.
@@ -149,7 +149,7 @@ const valkeyWithFieldTTLs = 9
 
 var errFeedFieldTTLs = errors.New("a field of a hash has a TTL, which needs Valkey 9: upgrade the replica")
 
-// hear notes an option of REPLCONF.
+// hear records a REPLCONF option.
 func (h *handshake) hear(option, value []byte) {
 	switch {
 	case cache.Is(option, "capa"):
@@ -161,7 +161,7 @@ func (h *handshake) hear(option, value []byte) {
 	}
 }
 
-// age returns how old a server with this handshake may be.
+// age returns the oldest generation of server that could have sent this handshake.
 func (h handshake) age(server feed.Server) feed.Age {
 	switch {
 	case server == feed.Duva, !h.psync2, h.major >= valkeyWithFieldTTLs:
@@ -172,8 +172,9 @@ func (h handshake) age(server feed.Server) feed.Age {
 	return feed.BeforeFieldTTLs
 }
 
-// fitDump returns the version of the dump for a replica, if the values need the version least. It lowers the age of the
-// replica, because only a server that can load the dump will follow.
+// fitDump returns the RDB version to send to a replica, given that the data needs at least minVersion. It may also mark
+// the replica as newer than its handshake suggested, because only a server that can load the file will go on to read
+// the stream.
 func fitDump(replica *feed.Replica, least int) (version int, err error) {
 	switch valkey := replica.Server == feed.Valkey; {
 	case least == rdb.Version:

@@ -16,40 +16,43 @@ import (
 	"duva/resp"
 )
 
-// A high min-replicas-to-write is a fence for the switch to another server. Sessions refuse new writes, and the
-// keyspace refuses those that they have admitted before. Keys still expire, and are still loaded from origins.
+// A high min-replicas-to-write acts as a write fence during a cutover to another server. Sessions reject new writes,
+// and the keyspace rejects those that sessions had already admitted. Keys still expire, and are still loaded from
+// origins.
 //
-// The reply to CONFIG SET promises that the feed of this node has every write that was or will be acknowledged. So the
-// fence outlasts a restart: a replicated cluster stores it with its shared settings, and any other node in a file.
+// The reply to CONFIG SET guarantees that this node's feed contains every write that was or will be acknowledged. The
+// fence must therefore survive a restart. A replicated cluster stores it with its shared settings, and any other node
+// stores it in a file.
 
 var errFenceAlone = errors.New("CONFIG SET failed (possibly related to argument 'min-replicas-to-write') - " +
 	"this value stops or allows all writes, so set it with a command of its own")
 
-// errFenceAbsent makes the promise of OK only for as long as the absent nodes stay away.
+// errFenceAbsent gives the same guarantee as an OK reply, but only as long as the absent nodes stay down.
 var errFenceAbsent = errors.New("some nodes do not answer, and would accept writes if they returned. All others " +
 	"have stopped their writes. Keep those nodes stopped, or else start or remove them and try again")
 
-// setFence puts min-replicas-to-write in force. The caller holds the tokens of all actors.
+// setFence applies min-replicas-to-write. The caller must hold the tokens of all actors.
 func (n *Node) setFence(cfg *config.Config) {
 	n.shared.SetGate(session.NoReplicas, cfg.RefusesWrites())
 	n.all.SetFenced(cfg.RefusesWrites())
 }
 
-// setsFence reports whether a CONFIG SET has min-replicas-to-write and nothing else.
+// setsFence reports whether a CONFIG SET changes only min-replicas-to-write.
 func setsFence(call *cache.Call) bool {
 	return len(call.Args) == 4 && config.IsMinReplicas(string(call.Args[2]))
 }
 
-// fenceChange is such a command between the change of the setting and its reply. Its steps follow each other, on any
-// goroutine: store, awaitWrites if writes have stopped, and repeatOnPeers.
+// fenceChange tracks a CONFIG SET min-replicas-to-write from the change of the setting until the reply. Its steps run
+// sequentially, on any goroutine: store, then awaitWrites if writes are now blocked, then repeatOnPeers.
 type fenceChange struct {
 	node    *Node
-	fenced  bool        // the new value stops all writes
-	command []byte      // for the other nodes of a replicated cluster; nil: it concerns only this node
-	done    func(error) // replies
+	fenced  bool        // the new value blocks all writes
+	command []byte      // to send to the other replicated nodes; nil if it only affects this node
+	done    func(error) // sends the reply
 }
 
-// completeFence replies to such a command when the writes in flight have ended, on all nodes of a replicated cluster.
+// completeFence replies to CONFIG SET min-replicas-to-write once the writes in flight have finished. In a replicated
+// cluster, it waits for all nodes.
 func (c *Client) completeFence(call *cache.Call) {
 	f := &fenceChange{node: c.node, done: c.laterOK("ERR min-replicas-to-write is set on this node, but ")}
 	f.fenced = c.node.Config().RefusesWrites()
@@ -68,7 +71,7 @@ func (c *Client) completeFence(call *cache.Call) {
 	})
 }
 
-// awaitWrites calls next when the writes that this node has proposed have ended.
+// awaitWrites calls next once the writes that this node has proposed have finished.
 func (f *fenceChange) awaitWrites(next func()) {
 	n := f.node
 	n.holdAll(0, func() {
@@ -80,7 +83,7 @@ func (f *fenceChange) awaitWrites(next func()) {
 	})
 }
 
-// store makes the present state of the fence outlast a restart, and calls done on any goroutine.
+// store persists the current state of the fence, and calls done on any goroutine.
 func (f *fenceChange) store(done func(error)) {
 	n := f.node
 	cfg, disk := n.Config(), n.ports.Disk
@@ -101,7 +104,8 @@ func (f *fenceChange) store(done func(error)) {
 	}
 }
 
-// unlessDiskless only logs the error of a server that keeps nothing over a restart, whose dir may well be read-only.
+// unlessDiskless returns err, unless the server persists nothing. Such a server's dir may well be read-only, so the
+// error is only logged.
 func (f *fenceChange) unlessDiskless(err error) error {
 	n := f.node
 	if err == nil || n.HasLog() || len(n.Config().Save) > 0 {
@@ -111,7 +115,7 @@ func (f *fenceChange) unlessDiskless(err error) error {
 	return nil
 }
 
-// withStoredFence returns the settings of a node that starts, with the fence of its file.
+// withStoredFence returns a starting node's configuration, with the fence from its file applied.
 func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
 	if n.sharesAllSettings() || n.ports.Disk == nil {
 		return cfg
@@ -134,7 +138,7 @@ func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
 	return cfg
 }
 
-// repeatOnPeers repeats the command on the other nodes of a replicated cluster, if there are any, and replies.
+// repeatOnPeers sends the command to the other nodes of a replicated cluster, if there are any, and then replies.
 func (f *fenceChange) repeatOnPeers() {
 	n, done := f.node, f.done
 	if f.command == nil {

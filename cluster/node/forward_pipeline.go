@@ -9,21 +9,23 @@ import (
 	"duva/resp"
 )
 
-// pipelinedLine is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly
-// once, on any goroutine, with a piece of limited size that may end within a reply. sent is as for Line.Forward.
+// pipelinedLine is a Line that can carry a pipeline and read its replies on demand. Both methods call received exactly
+// once, on any goroutine, with a piece of bounded size that may end in the middle of a reply. sent has the same meaning
+// as in Line.Forward.
 type pipelinedLine interface {
 	Line
-	// Send sends commands that have n replies, and reads the first piece into the memory of the commands.
+	// Send sends commands, which will produce n replies. It reuses the commands buffer for the first piece.
 	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
-	// Receive appends the next piece to a buffer.
+	// Receive appends the next piece to buffer.
 	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
 }
 
-// answerPieceBytes is the size of the buffers for a long answer. It is a little more than a line reads at a time.
+// answerPieceBytes is the size of each buffer for a long answer. It is slightly more than a Line reads at a time.
 const answerPieceBytes = 72 << 10
 
-// forwardInPieces is Line.Forward for commands whose replies may be too long for one buffer. It counts the pieces until
-// reply has taken them, so that unread messages and scripts give way in time.
+// forwardInPieces is like Line.Forward, for commands whose replies may be too long for one buffer. The pieces count
+// toward the node's memory until reply has consumed them, so that unread messages and cached scripts are dropped in
+// time.
 func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies int,
 	reply func(answer *pieces.Replies, sent bool, err error)) {
 	pipe, piped := line.(pipelinedLine)
@@ -53,22 +55,22 @@ func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies i
 	}
 }
 
-// forwarder sends the commands of a pipeline to the node that leads their shards, and brings the replies back. To
-// forward them one by one would cost a round trip for each. So all commands of a round for one leader, a session.Leg,
-// travel together on one connection, and the forwarders of a round work at the same time.
+// forwarder sends a pipeline's commands to the node that leads their shards, and brings back the replies. Forwarding
+// them one by one would cost a round trip each. Instead, all of a round's commands for one leader (a session.Leg)
+// travel together on one connection, and the round's forwarders run concurrently.
 //
-// A forwarder asks for the next piece of the replies only when the session needs it. Otherwise a client that does not
-// read could fill the memory of this node.
+// A forwarder only requests the next piece of the replies when the session needs it. Otherwise a client that does not
+// read could exhaust this node's memory.
 type forwarder struct {
 	client *Client
 	leg    *session.Leg
-	pipe   pipelinedLine // nil: no leader is known
+	pipe   pipelinedLine // nil if no leader is known
 	asked  time.Duration // when the last piece was requested
 	sent   bool
-	err    error // why no further piece will come
+	err    error // the reason why no more pieces will arrive
 }
 
-// startForwarders starts the parts of a Spread round that other nodes run, unless they have begun.
+// startForwarders starts the parts of a Spread round that run on other nodes, except those that have already started.
 func (c *Client) startForwarders(w *work) {
 	legs, begun := w.round.Legs(), len(w.forwarders)
 	w.forwarders = slices.Grow(w.forwarders, len(legs))[:len(legs)]
@@ -92,7 +94,7 @@ func (to *forwarder) received(piece []byte, sent bool, err error) {
 	to.client.join.Done()
 }
 
-// resumeForwarder continues the forwarded commands that have the next reply of the round.
+// resumeForwarder emits the replies received for leg, which has the round's next reply, and requests more if necessary.
 func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
 	to := &w.forwarders[slices.Index(w.round.Legs(), leg)]
 	buffer, starved := c.sess.Spill(leg, out)
@@ -107,7 +109,7 @@ func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
 	}
 }
 
-// closeForwarders gives up the connections of a round that has ended.
+// closeForwarders releases the connections of a finished round.
 func (w *work) closeForwarders() {
 	for i := range w.forwarders {
 		if p := w.forwarders[i].pipe; p != nil {

@@ -9,20 +9,20 @@ import (
 	"duva/resp"
 )
 
-// homeSlices is the number of slices that a homeMeter visits in a second. They have up to 500 keys each.
+// homeSlices is the number of slices, of up to 500 keys each, that a homeMeter visits per second.
 const homeSlices = 10
 
-// homeMeter repeats MEMORY SURVEY HOME slowly, for the finding home-too-large. A sample of the keys would not do,
-// because one long queue may have most of the memory.
+// homeMeter continuously runs a slow MEMORY SURVEY HOME, for the home-too-large finding. Sampling the keys would not
+// work, because a single long queue may hold most of the memory.
 type homeMeter struct {
 	bytes atomic.Int64 // the result of the last survey
-	busy  atomic.Bool  // a shard actor has the fields below; otherwise the node actor has them
+	busy  atomic.Bool  // while true, a shard actor owns the fields below; otherwise the node actor does
 
-	walk  *cache.Walk // nil: no survey is under way
+	walk  *cache.Walk // nil unless a survey is in progress
 	reply resp.Reply
 }
 
-// poll continues the survey, and returns the last result. It returns 0 while the home cannot be too large.
+// poll advances the survey and returns the last result. It returns 0 without surveying if the home cannot be too large.
 func (m *homeMeter) poll(n *Node) int64 {
 	limit := cmp.Or(n.Config().MaxMemory, n.memory.plan.Load().RAM)
 	if !n.layout.HasHome() || n.layout.Numbers() == 1 || limit == 0 || 2*n.memory.total() < limit {
@@ -43,10 +43,10 @@ func (m *homeMeter) poll(n *Node) int64 {
 	return m.bytes.Load()
 }
 
-// visit lets the owner of the home visit some slices, each in a turn of its own.
+// visit makes the home shard's actor survey the given number of slices, each in a separate turn.
 func (m *homeMeter) visit(n *Node, slices int) {
 	if m.walk.Done() {
-		const bytesAt = 3 // the reply begins with: keys, their number, bytes
+		const bytesAt = 3 // the reply starts with "keys", their count, "bytes", and then this value
 		m.walk.Finish()
 		m.walk = nil
 		if survey, _, _ := resp.Decode(m.reply.AppendTo(nil)); len(survey.List) > bytesAt {

@@ -11,40 +11,41 @@ import (
 	"duva/cluster/internal/origincache"
 )
 
-// Monitoring must work while a shard actor is busy, for example with a script of several seconds. So INFO, /metrics and /readyz do not
-// hold the shard actors. They ask each of them for a report, and take its previous one if it does not answer in time.
+// Monitoring must keep working while a shard actor is busy, for example with a script that runs for several seconds.
+// INFO, /metrics and /readyz therefore never hold the shard actors. They ask each actor for a report, and use its
+// previous report if it does not answer in time.
 
-// Times of reports.
+// Report timing.
 const (
-	reportWait  = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
-	reportAge   = time.Second            // an actor that is not busy renews its report at least so often
-	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long
+	reportWait  = 500 * time.Millisecond // an actor that has not answered for this long counts as busy
+	reportAge   = time.Second            // an actor that is not busy refreshes its report at least this often
+	unreadyTime = 30 * time.Second       // a node is not ready once an actor has been busy for this long
 )
 
-// report has the figures of a shard actor at one instant.
+// report is a snapshot of a shard actor's statistics.
 type report struct {
-	at    time.Duration // when the reads were sampled, by actor.System.Elapsed
-	stats cache.Stats   // of the shards that commands without keys see
+	at    time.Duration // when reads was sampled, in actor.System.Elapsed time
+	stats cache.Stats   // covers the shards that keyless commands see
 	reads *cache.ReadSample
 	swept time.Duration
 
 	trackedBytes, trackedKeys, trackedItems int
-	backlogs                                []origincache.BacklogSum // by origin; nil: no origin has `write behind`
+	backlogs                                []origincache.BacklogSum // per origin; nil if no origin has `write behind`
 
-	// The holder of any shard actor may read the sources of these. Only the report of the first actor has them.
+	// These come from node-wide state that any shard actor's holder may read. Only the first actor's report sets them.
 	trackers, prefixes int
 	logFailed          bool
 }
 
 func (r *report) isZero() bool { return r.stats.Databases == nil }
 
-// reporter passes the reports of a shard actor to other goroutines.
+// reporter passes a shard actor's reports to other goroutines.
 type reporter struct {
 	mu      sync.Mutex
-	last    report // only the holder of the actor writes it; zero before the first turn
+	last    report // written only by the actor's holder; zero before the first turn
 	hold    actor.Hold
 	since   time.Duration    // when hold was started
-	waiting []*reportRequest // empty: hold has not been started. It does not grow while the actor is busy
+	waiting []*reportRequest // empty unless hold has been started; stops growing while the actor is busy
 }
 
 // reportRequest waits for the reports of all shard actors that are not busy.
@@ -52,7 +53,7 @@ type reportRequest struct {
 	left  atomic.Int64
 	once  sync.Once
 	then  func()
-	brief bool // it needs no samples: see renewReport
+	brief bool // the request needs no samples; see renewReport
 }
 
 func (q *reportRequest) answered() {
@@ -61,12 +62,12 @@ func (q *reportRequest) answered() {
 	}
 }
 
-// requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an
-// actor. That takes reportWait at most. Any goroutine may call it, also in a turn.
+// requestReports refreshes the shard actors' reports, and calls then exactly once, possibly on an actor. That takes at
+// most reportWait. It may be called from any goroutine, including an actor.
 func (n *Node) requestReports(then func()) { n.requestOf(n.shards, &reportRequest{then: then}) }
 
-// reportIdle renews the counters of the idle shard actors at once, if the arguments of INFO need them. That saves a
-// goroutine and a timer for each. It returns the actors that still have to be asked.
+// reportIdle synchronously refreshes the counters of the idle shard actors, if the requested INFO sections need them.
+// This saves a goroutine and a timer per actor. It returns the actors that still have to be asked.
 func (n *Node) reportIdle(want []string) (busy []*shardActor) {
 	needed := slices.ContainsFunc(sections, func(s section) bool { return !s.local && s.in(want) })
 	for _, a := range n.shards {
@@ -77,7 +78,7 @@ func (n *Node) reportIdle(want []string) (busy []*shardActor) {
 	return busy
 }
 
-// requestOf is requestReports for some of the actors.
+// requestOf is like requestReports, but only asks the given actors.
 func (n *Node) requestOf(actors []*shardActor, q *reportRequest) {
 	q.left.Store(int64(len(actors)) + 1)
 	for _, a := range actors {
@@ -89,14 +90,14 @@ func (n *Node) requestOf(actors []*shardActor, q *reportRequest) {
 	q.answered()
 }
 
-// reportTimeout lets INFO answer with the previous figures of a busy shard actor, after reportWait. It is an actor of
-// its own that has no other work, so no script can delay it.
+// reportTimeout lets INFO reply with a busy shard actor's previous report once reportWait has passed. It is a dedicated
+// actor with no other work, so that no script can delay it.
 type reportTimeout struct{}
 
 // Receive implements actor.Receiver.
 func (reportTimeout) Receive(q *reportRequest) { q.once.Do(q.then) }
 
-// requestReport makes the actor answer a request. It returns false if the actor is known to be busy.
+// requestReport asks the actor to answer q. It returns false if the actor is known to be busy.
 func (a *shardActor) requestReport(q *reportRequest) bool {
 	r, now := &a.reporter, a.node.sys.Elapsed()
 	r.mu.Lock()
@@ -112,7 +113,7 @@ func (a *shardActor) requestReport(q *reportRequest) bool {
 	return true
 }
 
-// answerReports renews the report for the requests that wait.
+// answerReports refreshes the report and answers the waiting requests.
 func (a *shardActor) answerReports() {
 	r := &a.reporter
 	r.mu.Lock()
@@ -125,7 +126,7 @@ func (a *shardActor) answerReports() {
 	}
 }
 
-// busyTime returns the longest time for which a shard actor has not answered a request.
+// busyTime returns how long the oldest unanswered report request has been waiting for a shard actor.
 func (n *Node) busyTime() (longest time.Duration) {
 	for _, a := range n.shards {
 		a.reporter.mu.Lock()
@@ -137,7 +138,7 @@ func (n *Node) busyTime() (longest time.Duration) {
 	return longest
 }
 
-// awaitReports is requestReports for a caller that is not in a turn. It returns false if the node has stopped.
+// awaitReports is a blocking requestReports, for callers outside an actor. It returns false if the node has stopped.
 func (n *Node) awaitReports() bool {
 	var join actor.Join
 	join.Bind(n.sys)
@@ -146,30 +147,31 @@ func (n *Node) awaitReports() bool {
 	return join.Wait() && !n.sys.Stopped()
 }
 
-// Busy reports whether a shard actor does not answer within half a second. Do not call it from a turn of an actor.
+// Busy reports whether any shard actor fails to answer within half a second. It must not be called from an actor.
 func (n *Node) Busy() bool { return n.awaitReports() && n.busyTime() >= reportWait }
 
-// RunsScript reports whether a script has been running for more than a moment. Any goroutine may call it.
+// RunsScript reports whether a script has been running for more than a moment. It is safe for concurrent use.
 func (n *Node) RunsScript() bool { return n.shared.Scripts.Busy() }
 
-// reportWhenDue renews the report of the actor if it is old.
+// reportWhenDue refreshes the actor's report if it is stale.
 func (a *shardActor) reportWhenDue() {
 	if last := &a.reporter.last; last.isZero() || a.node.sys.Elapsed()-last.at >= reportAge {
 		a.report()
 	}
 }
 
-// reportAll renews all reports. The caller holds the tokens of all shard actors.
+// reportAll refreshes all reports. The caller must hold the tokens of all shard actors.
 func (n *Node) reportAll() {
 	for _, a := range n.shards {
 		a.report()
 	}
 }
 
-// report renews the report of the actor.
+// report refreshes the actor's report, including the samples.
 func (a *shardActor) report() { a.renewReport(true) }
 
-// renewReport can leave out the samples of reads and prefixes, which take long, and which INFO does not show.
+// renewReport refreshes the actor's report. If samples is false, it skips sampling reads and prefixes, which is slow
+// and which INFO does not need.
 func (a *shardActor) renewReport(samples bool) {
 	n, space := a.node, a.space
 	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {
@@ -194,10 +196,10 @@ func (a *shardActor) renewReport(samples bool) {
 	space.ReadStats(&last.stats)
 }
 
-// reported returns the sum of the last reports.
+// reported returns the sum of the latest reports.
 func (n *Node) reported() report { return n.reportedIn(nil) }
 
-// reportedIn is reported, but reuses the Databases of an earlier result.
+// reportedIn is like reported, but reuses the Databases slice of an earlier result.
 func (n *Node) reportedIn(databases []cache.DatabaseStats) (sum report) {
 	sum.stats.Databases = slices.Grow(databases[:0], n.layout.Databases)[:n.layout.Databases]
 	clear(sum.stats.Databases)
@@ -221,7 +223,8 @@ func (n *Node) reportedIn(databases []cache.DatabaseStats) (sum report) {
 	return sum
 }
 
-// Observes reports whether the last command of the client was INFO. Its driver must not share a goroutine with clients that run scripts.
+// Observes reports whether the client's last command was INFO. Such a client's driver must not share a goroutine with
+// clients that run scripts.
 func (c *Client) Observes() bool {
 	last := c.sess.Last()
 	return last != nil && last.Name == "info"

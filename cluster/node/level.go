@@ -9,13 +9,15 @@ import (
 	"duva/config"
 )
 
-// Level is the highest level that this release knows. The level of an entry determines the effect of its commands.
+// Level is the highest feature level that this release supports. A log entry's level determines how its commands
+// behave.
 const Level = level.Newest
 
-// markedLevel is the first level whose entries state it.
+// markedLevel is the first level that is recorded in log entries.
 const markedLevel = level.Terms
 
-// level returns the level in force: that of the cluster, or the highest one if the node stands alone. Any goroutine may call it.
+// level returns the current feature level: the cluster's, or the highest one on a standalone node. It is safe for
+// concurrent use.
 func (n *Node) level() int {
 	if routes := n.shared.Routes(); routes != nil {
 		return min(routes.Level, Level)
@@ -23,13 +25,13 @@ func (n *Node) level() int {
 	return Level
 }
 
-// LevelOf returns the level that a log entry states, even if this release does not know it, or 0 if it states none.
+// LevelOf returns the level recorded in a log entry, even if this release does not support it, or 0 if there is none.
 func LevelOf(data []byte) int { return entry.HeaderOf(data).Level }
 
-// auxLevel is the name of the field with the level of a snapshot. It precedes all data.
+// auxLevel is the RDB aux field that holds a snapshot's level. It precedes all data.
 const auxLevel = "duva-level"
 
-// termsOf returns the terms of an entry at a level, by the settings.
+// termsOf returns the entry header for the level at, with the settings from cfg.
 func termsOf(cfg *config.Config, at int) entry.Header {
 	return entry.Header{
 		Level:   at,
@@ -38,7 +40,7 @@ func termsOf(cfg *config.Config, at int) entry.Header {
 	}
 }
 
-// checkLevelOf returns an error for a change of the settings that would have no effect at the cluster's level.
+// checkLevelOf returns an error if next changes a setting that has no effect at the cluster's feature level.
 func (n *Node) checkLevelOf(next *config.Config) error {
 	if n.level() < level.BloomDefaults && termsOf(next, Level).Bloom != termsOf(n.Config(), Level).Bloom {
 		return errors.New("CONFIG SET failed - bf-error-rate and bf-initial-size need cluster level 6: " +

@@ -7,8 +7,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// A node without a disk loads a snapshot while it arrives. When a load waits for the network, it gives way to the next
-// one, so that a slow or dead leader delays no other shard.
+// A diskless node loads a snapshot while it is still arriving. A load that is waiting for the network yields to the
+// next one, so that a slow or dead leader does not delay other shards.
 
 // eventReader is an rdb.Reader or a snapstream.Parser.
 type eventReader interface {
@@ -24,10 +24,10 @@ func newEventReader(content io.Reader, o rdb.Options) eventReader {
 	return rdb.NewReader(content, o)
 }
 
-// As a message, a loading has waited for the network, and can continue.
+// toLoader lets a loading be sent as a message, which means that more data has arrived and the load can continue.
 func (*loading) toLoader() {}
 
-// giveWay sets a starved load aside, as soon as no message about it is under way.
+// giveWay suspends a load that has run out of input, once no messages about it are in flight.
 func (a *dumpLoader) giveWay() {
 	l := a.load
 	if l.all > 0 || l.queued {

@@ -8,10 +8,10 @@ import (
 	"duva/persist/rdb"
 )
 
-// Snapshots, and dumps written with save-compressed, may hold compressed values. The node keeps them as they are,
-// whatever its own settings are.
+// Snapshots, and RDB files written with save-compressed, may contain compressed values. The node keeps them compressed,
+// regardless of its own settings.
 
-// storedItem adds a compressed value, or a part of one, to the part for its shard actor.
+// storedItem adds a compressed value, or a piece of one, to the loadPart for its shard actor.
 func (a *dumpLoader) storedItem(e *rdb.Event) error {
 	l := a.load
 	p, owner := l.partFor(e)
@@ -35,12 +35,12 @@ func (l *loading) addStored(to *cache.Items, e *rdb.Event) error {
 	return nil
 }
 
-// skip leaves out an item. A compressed one must still be read, because it may introduce a dictionary that later
-// items use.
+// skip discards an item. A compressed item must still be parsed, because it may introduce a dictionary that later items
+// use.
 func (l *loading) skip(e *rdb.Event) error {
 	if !e.Type.Stored() {
 		if l.skipping {
-			return l.stored.EndFile() // reports the container that lacks its last part
+			return l.stored.EndFile() // fails, because the container is missing its last part
 		}
 		return nil
 	}
@@ -49,8 +49,8 @@ func (l *loading) skip(e *rdb.Event) error {
 	return l.addStored(&l.skipped, e)
 }
 
-// prepareShardActors lets all shard actors accept compressed values when the node reads its first one. It reports
-// whether the reading must pause for that.
+// prepareShardActors makes all shard actors accept compressed values when the node reads its first one. It reports
+// whether reading must pause until that is done.
 func (a *dumpLoader) prepareShardActors() (pauses bool) {
 	if !a.load.compressed || a.acceptsCompressed {
 		return false
@@ -67,8 +67,9 @@ func (a *dumpLoader) prepareShardActors() (pauses bool) {
 	return true
 }
 
-// endStored follows the last part of a load, and reports whether the load has to wait for one more. That part returns
-// after a round of training, so that the entries after the snapshot are compressed with its dictionaries.
+// endStored runs after the last part of a load, and reports whether the load has to wait for one extra part. That part
+// comes back after a training round, so that the entries after the snapshot are compressed with the snapshot's
+// dictionaries.
 func (a *dumpLoader) endStored() (waits bool) {
 	l := a.load
 	if err := l.stored.EndFile(); err != nil {
@@ -78,7 +79,7 @@ func (a *dumpLoader) endStored() (waits bool) {
 		return false
 	}
 	l.compressed = false
-	if l.into != nil { // the node actor reports the load of a dump
+	if l.into != nil { // for an RDB file, the node actor logs the load instead
 		a.node.ports.Logger.Info("loaded a snapshot with compressed values", "from", l.name, "keys", l.result.loaded,
 			"bytes", l.in.Offset())
 	}

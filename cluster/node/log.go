@@ -8,11 +8,11 @@ import (
 	"duva/cluster/internal/origincache"
 )
 
-// A node has no log, one log for all shards, or one for each shard. The functions of this file hide the difference, so
-// that origins, jobs and reports work alike for a standalone server and a member of a cluster.
+// A node has either no log, one log for all shards, or one log per shard. This file hides the difference, so that
+// origins, jobs and reports work the same way on a standalone server and on a cluster member.
 
-// logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log. The result is nil
-// for a shard that is not born. A shard that has split keeps its log, which takes nothing any more.
+// logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log. It returns nil for a
+// shard that has not been created yet. A shard that has split keeps its log, which no longer accepts anything.
 func (n *Node) logOf(shard int) *logState {
 	switch logs := n.logs.now.Load().byNumber; {
 	case !n.Clustered():
@@ -23,10 +23,10 @@ func (n *Node) logOf(shard int) *logState {
 	return nil
 }
 
-// ours reports whether this node answers for the log. A standalone server does so even while it replays the log.
+// ours reports whether this node is in charge of the log. A standalone server always is, even during replay.
 func (s *logState) ours() bool { return s.Leads() || s.Number == Whole }
 
-// take adds a request of the node itself. The caller holds an owner of the log's keys.
+// take adds one of the node's own requests to the log. The caller must hold an actor that owns some of the log's keys.
 func (s *logState) take(r *request) {
 	if s.Number == Whole {
 		s.on.node.tellShard(Whole, r)
@@ -36,8 +36,8 @@ func (s *logState) take(r *request) {
 	s.Advance()
 }
 
-// ApplyingTime returns the time that the last span of a log has taken, which a start would spend again. The replica
-// may call it between two spans.
+// ApplyingTime returns how long the log's last span of entries took to apply, which is also what replaying it at
+// startup would cost. The replica may call it between spans.
 func (n *Node) ApplyingTime(shard int) time.Duration {
 	if s := n.logOf(shard); s != nil {
 		return s.Spent()
@@ -45,27 +45,27 @@ func (n *Node) ApplyingTime(shard int) time.Duration {
 	return 0
 }
 
-// logTable has the logs of a node. A split replaces the log of a shard while other actors and the replicas look up
-// theirs. So the table is an immutable logSet that the owner of the shard replaces, and any goroutine may read it
-// without a lock.
+// logTable holds a node's logs. A split replaces a shard's log while other actors and the replicas are looking up
+// theirs. The table is therefore an immutable logSet that the shard's owner swaps atomically, and any goroutine may
+// read it without a lock.
 type logTable struct{ now atomic.Pointer[logSet] }
 
-// logSet is a state of a logTable. It never changes.
+// logSet is an immutable version of a logTable.
 type logSet struct {
-	byNumber []*logState // also those of shards that have split; nil for a shard that is not born
-	present  []*logState // in the order of their slots
+	byNumber []*logState // includes shards that have split; nil for shards not created yet
+	present  []*logState // in slot order
 
-	origins []*origincache.Log // those of present, so that package origincache gets them without an allocation
+	origins []*origincache.Log // parallel to present, so that package origincache gets them without allocating
 }
 
 func newLogSet(byNumber, present []*logState) *logSet {
 	return &logSet{byNumber: byNumber, present: present, origins: originLogs(present)}
 }
 
-// set replaces all logs. They are numbered from 0, or there is one for Whole.
+// set replaces all logs. They must either be numbered from 0, or be a single log for Whole.
 func (t *logTable) set(logs ...*logState) { t.now.Store(newLogSet(logs, logs)) }
 
-// present returns the logs of the present shards. The caller must not change the result.
+// present returns the logs of the current shards. The caller must not modify the result.
 func (t *logTable) present() []*logState {
 	set := t.now.Load()
 	if set == nil {
@@ -74,7 +74,7 @@ func (t *logTable) present() []*logState {
 	return set.present
 }
 
-// presentOrigins is present for package origincache.
+// presentOrigins is like present, but returns each log's origincache.Log.
 func (t *logTable) presentOrigins() []*origincache.Log {
 	set := t.now.Load()
 	if set == nil {
@@ -83,7 +83,7 @@ func (t *logTable) presentOrigins() []*origincache.Log {
 	return set.origins
 }
 
-// split replaces the log of a present shard by those of its children.
+// split replaces a shard's log with the logs of its children.
 func (t *logTable) split(parent *logState, children []*logState) {
 	for {
 		old := t.now.Load()
@@ -93,19 +93,19 @@ func (t *logTable) split(parent *logState, children []*logState) {
 		for _, s := range children {
 			next.byNumber[s.Number] = s
 		}
-		if t.now.CompareAndSwap(old, next) { // or another owner has split one of its shards meanwhile
+		if t.now.CompareAndSwap(old, next) { // retry if another owner has split a shard concurrently
 			return
 		}
 	}
 }
 
-// unsplit makes the logs of the first shards the present ones. The others stay, because late messages may name them.
-// The caller holds all shard actors.
+// unsplit makes the logs of the initial shards current again. The other logs are kept, because late messages may still
+// refer to them. The caller must hold all shard actors.
 func (t *logTable) unsplit(first []*logState) {
 	t.now.Store(newLogSet(slices.Concat(first, t.now.Load().byNumber[len(first):]), first))
 }
 
-// withChildren returns a copy of some logs in which the children have the place of their parent.
+// withChildren returns a copy of logs in which parent is replaced by children.
 func withChildren(logs []*logState, parent *logState, children []*logState) []*logState {
 	i := slices.Index(logs, parent)
 	return slices.Concat(logs[:i], children, logs[i+1:])

@@ -14,20 +14,22 @@ import (
 	"duva/config"
 )
 
-// CONFIG SET appendonly yes begins the log of a running node. Its journal exists from the start, but has no work until then, because
-// the list of tokens cannot change. All writes pass the journal from one instant on, at which the command holds all actors. Rounds
-// that were planned before return to their clients, which send them there: see bypassesLog. The first snapshot adds the earlier
-// keys to the log, while clients continue to write. Then the log is complete, and the command replies.
+// CONFIG SET appendonly yes starts a write-ahead log on a running node. The journal actor exists from startup, because
+// the list of tokens cannot change, but it is idle until then. The command holds all actors, and from that instant on,
+// all writes go through the journal. Rounds that were planned earlier are returned to their clients, which resend them
+// to the journal (see bypassesLog). The first snapshot adds the existing keys to the log while clients keep writing.
+// The log is then complete, and the command replies.
 
-// BeginLog creates a log for a running node, with the settings cfg. The log calls the node from then on, as one that was there at the
-// start. It calls snapshotted after each attempt to write its first snapshot, from any goroutine. After an error there is no log.
+// BeginLog creates a log for a running node, using the settings in cfg. From then on, the log calls the node just like
+// one that existed at startup. It calls snapshotted, on any goroutine, after each attempt to write its first snapshot.
+// On error, no log is created.
 type BeginLog func(cfg *config.Config, snapshotted func(error)) (Journal, error)
 
-// logStart is the state of a log that CONFIG SET has begun. The node actor owns it.
+// logStart is the state of a log that CONFIG SET has started. It is owned by the node actor.
 type logStart struct {
 	incomplete bool
 	ending     bool          // see logEnd
-	waiting    []func(error) // called with the result of the next snapshot; at most one for each client
+	waiting    []func(error) // called with the next snapshot's result; at most one per client
 }
 
 // firstSnapshot is the result of an attempt to complete a new log.
@@ -37,7 +39,7 @@ func (firstSnapshot) toNode() {}
 
 const appendOnlyFailed = "CONFIG SET failed (possibly related to argument 'appendonly') - "
 
-// refusesAppendOnly returns the reason why the setting appendonly cannot change now, with another way, or nil.
+// refusesAppendOnly returns an error if appendonly cannot be changed now. The error suggests what to do instead.
 func (a *nodeActor) refusesAppendOnly(begin bool) error {
 	var reason string
 	_, ends := a.node.ports.Journal.(nodeports.EndingJournal)
@@ -61,8 +63,8 @@ func (a *nodeActor) refusesAppendOnly(begin bool) error {
 	return errors.New(appendOnlyFailed + reason)
 }
 
-// beginLog makes all writes pass a new log. After an error nothing has changed. The caller holds the tokens of all actors, which
-// wait for the disk meanwhile: for a few syncs of small files.
+// beginLog routes all writes through a new log. On error, nothing has changed. The caller must hold the tokens of all
+// actors, which are therefore blocked for a few fsyncs of small files.
 func (a *nodeActor) beginLog(cfg *config.Config) error {
 	n := a.node
 	err := libraryStore.write(n, n.Libraries())
@@ -70,13 +72,13 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 		err = indexStore.write(n, n.indexes.set.Load())
 	}
 	var log Journal
-	n.logs.set(&n.journal.logState) // the log calls the journal at once
+	n.logs.set(&n.journal.logState) // set first, because the log calls the journal immediately
 	if err == nil {
 		log, err = n.ports.BeginLog(cfg, func(err error) { n.certainly(firstSnapshot{err}) })
 	}
 	if err != nil {
 		n.logs.set()
-		_ = n.removeDefinitions() // files that remain have no effect without their log
+		_ = n.removeDefinitions() // leftover files have no effect without their log
 		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
 	}
 	n.ports.Journal = log
@@ -88,13 +90,13 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 	return nil
 }
 
-// moveWaiters moves all blocked clients to other queues, which are empty.
+// moveWaiters moves all blocked clients from one set of queues to another, which must be empty.
 func moveWaiters(from, to *waiting.Queues[*waiter]) {
 	*to, *from = *from, waiting.Queues[*waiter]{}
 	to.Each(func(p *waiting.Place[*waiter]) { p.Client.queues = to })
 }
 
-// firstSnapshot replies to the clients that wait for the new log.
+// firstSnapshot replies to the clients that are waiting for the new log.
 func (a *nodeActor) firstSnapshot(m firstSnapshot) {
 	waiting := a.logStart.waiting
 	a.logStart = logStart{incomplete: m.err != nil}
@@ -106,8 +108,8 @@ func (a *nodeActor) firstSnapshot(m firstSnapshot) {
 	}
 }
 
-// bypassesLog reports whether a batch for the shard actors has a write that must pass the journal, because the log has begun since
-// its round was planned.
+// bypassesLog reports whether a batch for the shard actors contains a write that must go through the journal instead,
+// because the log was started after its round was planned.
 func (n *Node) bypassesLog(b *cache.Batch) bool {
 	return len(n.ports.Origins) == 0 && n.journaled() && commit.HasWrite(b)
 }
@@ -119,8 +121,8 @@ func (c *Client) divert(w *work, i int) {
 	c.node.journal.ref.Post(&w.posts[i])
 }
 
-// dropSlices discards the work of long commands that have begun without a log. They have changed no key yet, and must run with the
-// time and the seed of their entry.
+// dropSlices discards the partial work of long commands that started without a log. They have not modified any keys
+// yet, and must run with the time and random seed of their log entry.
 func dropSlices(b *cache.Batch) {
 	if first, last := b.First, b.Last; b.Slices() > 0 {
 		b.Abandon()
@@ -128,22 +130,23 @@ func dropSlices(b *cache.Batch) {
 	}
 }
 
-// CONFIG SET appendonly no ends the log of a running node. After a crash at any step, the next start has all writes
-// that were acknowledged before the command.
+// CONFIG SET appendonly no ends a running node's write-ahead log. After a crash at any step, the next startup has all
+// writes that were acknowledged before the command.
 //
-//  1. The node writes a dump, while clients continue to write.
-//  2. Writes pause, and the log is marked as void. From now on a start loads the dump.
-//  3. When no entry is in flight, writes resume without the journal. It returns the rounds that were planned before.
-//  4. When no snapshot is being written, the log is closed and deleted, and the command replies.
+//  1. The node writes an RDB file while clients keep writing.
+//  2. Writes pause, and the log is marked as void. From now on, a restart loads the RDB file.
+//  3. Once no entry is in flight, writes resume without the journal, which returns the rounds planned earlier to their
+//     clients.
+//  4. Once no snapshot is being written, the log is closed and deleted, and the command replies.
 
-// logEnd is one run through these steps.
+// logEnd is one execution of these steps.
 type logEnd struct {
 	*nodeActor
 	log   nodeports.EndingJournal
 	reply func(error)
 }
 
-// endLog begins the steps, and calls reply with their result.
+// endLog starts the steps above, and calls reply with the result.
 func (a *nodeActor) endLog(reply func(error)) {
 	a.logStart.ending = true
 	e := &logEnd{a, a.node.ports.Journal.(nodeports.EndingJournal), reply}
@@ -156,12 +159,12 @@ func (a *nodeActor) endLog(reply func(error)) {
 	})
 }
 
-// after runs a step after a pause, while all actors are held.
+// after runs step after pause, with all actors held.
 func (e *logEnd) after(pause time.Duration, step func()) {
 	e.node.holdAll(pause, step)
 }
 
-// onDisk lets the fileWorker run a task, and passes the result to the next step.
+// onDisk runs task on the fileWorker, and passes its result to next.
 func (e *logEnd) onDisk(task func() error, next func(error)) {
 	done := func(err error) { e.after(0, func() { next(err) }) }
 	e.node.withFiles(func() { done(task()) }, done)
@@ -169,7 +172,7 @@ func (e *logEnd) onDisk(task func() error, next func(error)) {
 
 func (e *logEnd) void() {
 	e.hush(1)
-	e.onDisk(e.log.Void, func(err error) { // earlier changes of definitions have passed the fileWorker by then
+	e.onDisk(e.log.Void, func(err error) { // the fileWorker has finished earlier changes to definitions by then
 		if err != nil {
 			e.hush(-1)
 			e.keep(err)
@@ -181,7 +184,7 @@ func (e *logEnd) void() {
 
 func (e *logEnd) bypass() {
 	n, j := e.node, e.node.journal
-	j.turn(false) // returns the writes that are in no entry
+	j.turn(false) // hands back the writes that are not in an entry yet
 	if j.Writing() || j.Writes() > 0 {
 		e.after(retryPeriod, e.bypass)
 		return
@@ -213,7 +216,7 @@ func (e *logEnd) deleteFiles() error {
 	return e.node.removeDefinitions()
 }
 
-// deleted prepares the journal for another log, and replies.
+// deleted resets the journal for a future log, and replies.
 func (e *logEnd) deleted(err error) {
 	j := e.node.journal
 	j.turn(false)
@@ -228,7 +231,7 @@ func (e *logEnd) deleted(err error) {
 	e.reply(err)
 }
 
-// keep replies that the log cannot end.
+// keep replies with an error, because the log cannot be ended.
 func (e *logEnd) keep(err error) {
 	e.logStart.ending = false
 	e.reply(fmt.Errorf("no dump can replace the log, so it continues; any other settings have changed: %w", err))

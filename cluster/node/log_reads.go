@@ -7,7 +7,7 @@ import (
 	"duva/config"
 )
 
-// readLocally runs a batch without a confirmation if the setting reads allows that, and reports whether it has.
+// readLocally runs a batch without confirming leadership, if the reads setting allows that, and reports whether it did.
 func (a *shardActor) readLocally(s *logState, r *request, reads config.Reads) bool {
 	if r.strict || commit.HasWrite(r.batch) || r.turn.Exclusive || r.blocks() {
 		return false
@@ -28,8 +28,9 @@ func (a *shardActor) readLocally(s *logState, r *request, reads config.Reads) bo
 	return true
 }
 
-// readLeased runs a batch without writes under the lease of this node. It returns false if there is no lease, or if it
-// has ended before the batch was complete: another leader may have changed the values then.
+// readLeased runs a read-only batch under this node's leader lease. It returns false if there is no lease. If the lease
+// expires before the batch completes, another leader may have changed the values, so it discards the replies and also
+// returns false.
 func (a *shardActor) readLeased(s *logState, r *request) bool {
 	cluster, b := a.node.ports.Cluster, r.batch
 	if !cluster.Leased(s.Number, s.Index()) || s.origins.CleansUp() {
@@ -49,14 +50,14 @@ func (a *shardActor) readLeased(s *logState, r *request) bool {
 	return false
 }
 
-// readAtFollower runs a batch without writes under the lease of a follower, and reports whether it could.
+// readAtFollower runs a read-only batch under a follower lease, and reports whether it could.
 func (a *shardActor) readAtFollower(s *logState, r *request) bool {
 	lease := a.node.ports.FollowerLease
 	if lease == nil || s.Leads() {
 		return false
 	}
-	// The keys do not change during this turn, so the read takes effect at the check, however long it runs. Its time
-	// must not be later, or a key could seem expired whose TTL has been extended since.
+	// Keys cannot change during this turn, so the read takes effect at the lease check, however long it runs. We take
+	// its timestamp before the check. With a later one, a key whose TTL has since been extended could appear expired.
 	now, turn := s.Time(), r.ordered()
 	if keys := lease(s.Number); keys == nil || !turn.Unaffected(keys) || s.origins.MayReadStale(turn) {
 		return false
@@ -65,7 +66,7 @@ func (a *shardActor) readAtFollower(s *logState, r *request) bool {
 	return true
 }
 
-// resetReads is a part of CONFIG RESETSTAT.
+// resetReads resets the read counters for CONFIG RESETSTAT.
 func (n *Node) resetReads() {
 	for _, a := range n.shards {
 		if x := a.commits; x != nil {
@@ -76,7 +77,7 @@ func (n *Node) resetReads() {
 	}
 }
 
-// infoReads is a part of INFO duva in a cluster.
+// infoReads adds the read counters to INFO duva in a cluster.
 func (n *Node) infoReads(w *facts) {
 	var remote, local, atFollower int64
 	for _, a := range n.shards {

@@ -9,36 +9,36 @@ import (
 	"duva/cluster/internal/commit"
 )
 
-// shardLog connects the write path of a shard with its Raft replica. A commit.Pipeline batches the writes into entries,
-// but knows neither actors nor other nodes. shardLog passes its proposals and its confirmations of reads to the
-// replica, and decides how long writes wait for others to share their entry. It implements commit.Log and
-// commit.Cluster, and belongs to the shard's actor.
+// shardLog connects a shard's write path to its Raft replica. A commit.Pipeline batches writes into entries, but knows
+// nothing about actors or other nodes. shardLog passes the pipeline's proposals and read confirmations to the replica,
+// and decides how long writes wait for others to share their entry. It implements commit.Log and commit.Cluster, and is
+// owned by the shard's actor.
 type shardLog struct {
 	*shardActor
 	s *logState
 
-	// The shard waits for these, so that more writes share its next entry.
-	lingers   bool // lingered is on its way
+	// The shard delays its next entry in two ways, so that more writes can share it.
+	lingers   bool // a call to lingered is scheduled
 	lingered  task
-	postponed bool // it is in postponedLogs.logs
+	postponed bool // this log is in postponedLogs.logs
 }
 
-// postponedLogs has the logs of an actor that wait until an event loop has read all its sockets, so that the writes of
-// all its clients share an entry. One message advances all of them.
+// postponedLogs holds an actor's logs that are waiting for an event loop to read all of its sockets, so that the writes
+// of all its clients share an entry. A single message advances all of these logs.
 type postponedLogs struct {
-	logs []*shardLog // unless this is empty, post will be called, or its message is on its way
+	logs []*shardLog // if not empty, post will be called or its message is in flight
 	post func()
 }
 
 func (c *postponedLogs) advance() {
-	for i := 0; i < len(c.logs); i++ { // the list may grow meanwhile
+	for i := 0; i < len(c.logs); i++ { // the list may grow during the loop
 		c.logs[i].postponed = false
 		c.logs[i].s.Advance()
 	}
 	c.logs = c.logs[:0]
 }
 
-// startLogs prepares the logs of an actor of a member.
+// startLogs sets up the logs of a cluster member's shard actor.
 func (a *shardActor) startLogs() {
 	a.commits, a.firstLog = commit.NewExecutor(a.space), a.owner
 	c := new(postponedLogs)
@@ -49,17 +49,17 @@ func (a *shardActor) startLogs() {
 		s := a.node.logOf(shard)
 		a.setLogs(append(a.ownLogs, s))
 		a.startLog(s)
-		a.space.SetLed(s.Number, s.Submits) // such a node evicts for its own writes
+		a.space.SetLed(s.Number, s.Submits) // a node that submits entries evicts for its own writes
 	}
 }
 
-// setLogs replaces the logs of the actor's present shards.
+// setLogs replaces the logs of the actor's current shards.
 func (a *shardActor) setLogs(logs []*logState) {
 	a.ownLogs = logs
 	a.origins.SetLogs(originLogs(logs))
 }
 
-// startLog connects the log of a shard with the actor.
+// startLog connects a shard's log to the actor.
 func (a *shardActor) startLog(s *logState) {
 	l, ports := &shardLog{shardActor: a, s: s}, &a.node.ports
 	l.lingered = func() {
@@ -72,8 +72,9 @@ func (a *shardActor) startLog(s *logState) {
 		s.AppendPast = b.appendPast
 	}
 	s.Slotless = a.node.beganReplicated()
-	s.Publishes = replicated // each node publishes all keyspace events
-	// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
+	s.Publishes = replicated // every node publishes all keyspace events
+	// With origins, followers forward their writes instead, because only the leader knows which loads a write
+	// overtakes.
 	s.Submits = replicated && len(ports.Origins) == 0
 	s.start(&a.executor, l)
 	if ports.Hints != nil && replicated {
@@ -81,7 +82,8 @@ func (a *shardActor) startLog(s *logState) {
 	}
 }
 
-// Due lets writes linger for others, unless a loop collects them anyway. Without writes, the quotas of other nodes may ask for evictions.
+// Due reports whether to close the next entry now. Writes linger to wait for others, unless an event loop is batching
+// them anyway. Even without writes, other nodes' quotas may call for evictions.
 func (l *shardLog) Due() bool {
 	s, sys := l.s, l.node.sys
 	if s.Writes() == 0 {
@@ -125,7 +127,7 @@ func (l *shardLog) HoldAll(f func()) {
 }
 
 func (l *shardLog) Append(term, id uint64, data []byte) bool {
-	routes := l.node.shared.Routes() // a new cluster serves no client until its nodes have their copies
+	routes := l.node.shared.Routes() // a new cluster serves no clients until its nodes have their replicas
 	return routes != nil && routes.Shards[0].Led && l.node.ports.Submitter.Append(term, id, data)
 }
 
@@ -133,7 +135,8 @@ func (l *shardLog) Decline(to [20]byte, id uint64, end End) {
 	l.node.ports.Submitter.Decline(to, id, end)
 }
 
-// postpone makes a shard advance when all requests of a loop's batch have arrived, and reports whether there is such a batch.
+// postpone defers advancing the shard until all requests of the event loop's current batch have arrived. It returns
+// false if there is no such batch.
 func (l *shardLog) postpone() bool {
 	c := l.postponedLogs
 	if !l.postponed && (len(c.logs) > 0 || l.node.sys.Postpone(actor.Collect, c.post)) {
@@ -142,21 +145,21 @@ func (l *shardLog) postpone() bool {
 	return l.postponed
 }
 
-// Searches and backups read the shards of a cluster directly, without a request to their logs. A deposed leader or a
-// lagging follower would show them stale keys. So each shard first runs an empty read, which waits for the same
-// confirmation as any other. From then on the shard has every write that was acknowledged before.
+// Searches and backups read a cluster's shards directly, without going through their logs, so on a deposed leader or a
+// lagging follower they would see stale keys. Each shard therefore first runs an empty read, which waits for the same
+// confirmation as any other read. After that, the shard has every previously acknowledged write.
 
-// readShard is a shard that is read beside its log.
+// readShard is a shard that is read directly, bypassing its log.
 type readShard struct {
 	number  int
-	applied uint64 // the index of its last entry when the empty read ran
-	strict  bool   // the read is confirmed even with --reads local
+	applied uint64 // the shard's applied index when the empty read ran
+	strict  bool   // confirm the read even with --reads local
 }
 
 var errUnconfirmed = errors.New("its leader cannot confirm that it still leads")
 
-// confirm runs the empty read on some of the actor's shards. Afterwards it calls either failed, or then in a turn of
-// the actor.
+// confirm runs the empty read on the given shards, which must belong to this actor. It calls failed on error, and
+// otherwise calls then on the actor.
 func (a *shardActor) confirm(shards []readShard, failed func(error), then func()) {
 	join, batches := new(actor.Join), make([]cache.Batch, len(shards))
 	join.Add(len(shards))
@@ -170,7 +173,7 @@ func (a *shardActor) confirm(shards []readShard, failed func(error), then func()
 	}
 	join.OnZero(func() {
 		for i := range batches {
-			if batches[i].First != nil || batches[i].Reply.Len() > 0 { // the shard has returned the read, or refused it
+			if batches[i].First != nil || batches[i].Reply.Len() > 0 { // the read was returned or refused
 				failed(errUnconfirmed)
 				return
 			}
@@ -179,7 +182,7 @@ func (a *shardActor) confirm(shards []readShard, failed func(error), then func()
 	})
 }
 
-// replaced reports whether the replica of a shard has been replaced or removed since its confirmation.
+// replaced reports whether a shard's replica has been replaced or removed since confirm ran.
 func (a *shardActor) replaced(shard readShard) bool {
 	if !a.node.Clustered() {
 		return false

@@ -5,54 +5,55 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// With --replicated there is one shard, and any node takes writes. Unless it has origins, a follower does not forward
-// each command to the leader. It batches the writes of its own clients into an entry, submits that to the leader, and
-// replies when it applies the entry itself: see commit.Ports.Submits.
+// With --replicated, there is one shard, and every node accepts writes. Unless there are origins, a follower does not
+// forward individual commands to the leader. Instead, it batches its clients' writes into an entry, submits that entry
+// to the leader, and replies when it applies the entry itself (see commit.Ports.Submits).
 
-// Submitter is the port of a replicated server, beside Cluster. Shard actors call it in their turns.
+// Submitter is the port that a replicated server has in addition to Cluster. Shard actors call it during their turns.
 type Submitter interface {
-	// Submit is Cluster.Propose on any node. leads reports whether this node leads the shard. The entry may only be appended in the term
-	// that Submit returns. It ends as a proposal does, by Node.Declined, or without any notice.
+	// Submit is like Cluster.Propose, but works on any node. leads indicates whether this node leads the shard. The
+	// entry can only be appended in the term that Submit returns. Its outcome arrives like a proposal's, or through
+	// Node.Declined, or not at all.
 	Submit(id uint64, entry []byte, leads bool) (term uint64, ok bool)
 
-	// Append is Cluster.Propose for the entry that another node has submitted in a term.
+	// Append is like Cluster.Propose, for an entry that another node submitted in the given term.
 	Append(term, id uint64, entry []byte) bool
 
-	// Decline tells that node that its entry will never be applied. end is Busy or DiskFull.
+	// Decline tells the submitting node that its entry will never be applied. end is Busy or DiskFull.
 	Decline(to [20]byte, id uint64, end End)
 
-	// Committed returns the commit index as far as this node knows it. Any goroutine may call it.
+	// Committed returns the highest commit index known to this node. It is safe for concurrent use.
 	Committed() uint64
 }
 
 // submission is an entry that another node has submitted.
 type submission commit.Submission
 
-// declined is the leader's refusal of an entry of this node.
+// declined is the leader's rejection of one of this node's entries.
 type declined proposalEnded
 
 func (submission) toShard() {}
 func (declined) toShard()   {}
 
-// Replicated reports whether the node is part of a replicated server, which has all keys in one shard and looks like a server alone.
-// That ends when the shard splits in the keyspace.
+// Replicated reports whether the node is part of a replicated server, which keeps all keys in one shard and looks like
+// a standalone server. It becomes false once that shard has split in this node's keyspace.
 func (n *Node) Replicated() bool { return n.beganReplicated() && n.layout.Numbers() == 1 }
 
 // beganReplicated reports whether the cluster was created with --replicated. It may be sharded by now.
 func (n *Node) beganReplicated() bool { return n.ports.Submitter != nil }
 
-// Submitted passes on an entry that another node has given to Submitter.Submit. The node keeps the entry, and changes it. Any goroutine may
-// call Submitted.
+// Submitted delivers an entry that another node passed to Submitter.Submit. It takes ownership of data and modifies it.
+// It is safe for concurrent use.
 func (n *Node) Submitted(from [20]byte, term uint64, data []byte) {
 	if len(data) >= entry.PrefixBytes && !n.tellFromPeer(submission{From: from, Term: term, Data: data}) {
 		n.ports.Submitter.Decline(from, entry.ID(data), Busy)
 	}
 }
 
-// Declined passes on a call of Submitter.Decline on the leader. Any goroutine may call it.
+// Declined delivers the leader's call to Submitter.Decline. It is safe for concurrent use.
 func (n *Node) Declined(id uint64, end End) { n.tellFromPeer(declined{id: id, end: end}) }
 
-// tellFromPeer sends a message to the only shard actor, unless commit.MostGuests wait for it.
+// tellFromPeer sends m to the only shard actor. It returns false if commit.MostGuests messages are already queued.
 func (n *Node) tellFromPeer(m shardMessage) bool {
 	if n.fromPeers.Add(1) > commit.MostGuests || !n.shardRefs[0].Tell(m) {
 		n.fromPeers.Add(-1)
@@ -64,8 +65,8 @@ func (n *Node) tellFromPeer(m shardMessage) bool {
 // sharded reports whether the node is a member of a cluster whose keys are divided by slot.
 func (n *Node) sharded() bool { return n.Clustered() && !n.Replicated() }
 
-// returnIfReplicaLost returns the batches that wait for the log of a follower which has lost its copy. Their sessions
-// forward them to the leader.
+// returnIfReplicaLost hands back the batches that are waiting on the log of a follower that has lost its replica. Their
+// sessions then forward them to the leader.
 func (a *shardActor) returnIfReplicaLost(s *logState) {
 	if a.lostReplica(s) {
 		s.ReturnWaiting()
@@ -78,8 +79,8 @@ func (a *shardActor) lostReplica(s *logState) bool {
 	return s.Submits && !s.Leads() && routes != nil && !routes.Shards[0].Held
 }
 
-// AfterWrites calls done as soon as no write of this node's clients is in flight in the log of a shard. Any goroutine
-// may call it.
+// AfterWrites calls done once this node's clients have no writes in flight in the shard's log. It is safe for
+// concurrent use.
 func (n *Node) AfterWrites(shard int, done func()) {
 	s := n.logOf(shard)
 	if s == nil {

@@ -10,8 +10,8 @@ import (
 	"duva/resp"
 )
 
-// hitCurve estimates the hit rates of this node with other limits, from the last reports of the shard actors. It is
-// nil if there have been too few reads. Any goroutine may call it.
+// hitCurve estimates this node's hit rate under other memory limits, from the shard actors' latest reports. It returns
+// nil if there have been too few reads. It is safe for concurrent use.
 func (n *Node) hitCurve() []cache.CurvePoint {
 	var samples []*cache.ReadSample
 	for _, a := range n.shards {
@@ -30,11 +30,11 @@ func (n *Node) hitCurve() []cache.CurvePoint {
 	if limit == 0 || n.Config().MaxMemoryPolicy != config.NoEviction {
 		return curve
 	}
-	least := min(limit, other+n.memory.ofOwners()) // with less, each write would fail
+	least := min(limit, other+n.memory.ofOwners()) // below this limit, every write would fail
 	return slices.DeleteFunc(curve, func(p cache.CurvePoint) bool { return p.Bytes < least })
 }
 
-// memoryCurve: MEMORY CURVE. Like INFO, it does not wait for a busy shard actor.
+// memoryCurve implements MEMORY CURVE. Like INFO, it does not wait for a busy shard actor.
 func memoryCurve(a *nodeActor, c *Client, _ *cache.Call) {
 	reply := c.later()
 	a.node.requestReports(func() {
@@ -50,8 +50,8 @@ func memoryCurve(a *nodeActor, c *Client, _ *cache.Call) {
 	})
 }
 
-// writeHitCurve writes the metrics of MEMORY CURVE. Their label is the factor and not the size, which changes all the
-// time on a server without a limit.
+// writeHitCurve writes the MEMORY CURVE metrics. They are labeled by factor rather than size, because the size changes
+// constantly on a server without a limit.
 func (n *Node) writeHitCurve(b *strings.Builder) {
 	curve := n.hitCurve()
 	label := func(p cache.CurvePoint) string { return "factor=" + quoted(strconv.FormatFloat(p.Factor, 'f', -1, 64)) }

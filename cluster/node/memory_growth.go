@@ -5,11 +5,11 @@ import (
 	"duva/cluster/internal/ledger"
 )
 
-// A short command or a script can add far more to the keys than its own length. With a log, one that exhausts the
-// memory would end each replica, and again at each start. So each log entry and each script gets a bound, with or
-// without maxmemory, and fails if it would take more. The ledger derives that bound from the free memory.
+// A short command or script can add far more data than its own length. With a log, one that exhausted memory would kill
+// every replica, and kill it again on every restart. Each log entry and each script therefore gets a growth bound, with
+// or without maxmemory, and fails if it would exceed it. The ledger derives the bound from the free memory.
 
-// budgetAt is ledger.Sheet.Budget for a node whose keys have some bytes.
+// budgetAt returns ledger.Sheet.Budget, assuming that the node's keys use the given number of bytes.
 func budgetAt(n *Node, keys int64) (bound, spare cache.Mebibytes) {
 	sheet := n.memory.sheet()
 	sheet.Bytes[ledger.Keys] = keys
@@ -30,7 +30,8 @@ func (n *Node) boundGrowth() {
 	}
 }
 
-// Bound implements commit.Env. It measures the executor's own keys, because their usage may lack the last entry.
+// Bound implements commit.Env. It measures the executor's own keys directly, because their published usage may not
+// include the last entry.
 func (a *executor) Bound() (bound, spare cache.Mebibytes) {
 	m := &a.node.memory
 	used := m.ofOwners() + int64(a.space.Used())

@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// prefixColumns lists the figures of a prefix, as fields of MEMORY PREFIXES and as metrics.
+// prefixColumns lists the per-prefix statistics, which appear both as MEMORY PREFIXES fields and as metrics.
 var prefixColumns = []struct {
 	field  string
 	metric metric
@@ -32,7 +32,7 @@ var prefixColumns = []struct {
 		func(p cache.PrefixRow) int64 { return p.Expiries }},
 }
 
-// memoryPrefixes: MEMORY PREFIXES. Like INFO, it does not wait for a busy shard actor.
+// memoryPrefixes implements MEMORY PREFIXES. Like INFO, it does not wait for a busy shard actor.
 func memoryPrefixes(a *nodeActor, c *Client, _ *cache.Call) {
 	reply, user := c.later(), c.sess.User()
 	a.node.all.WantPrefixes()
@@ -63,8 +63,8 @@ func replyPrefix(r *resp.Reply, p cache.PrefixRow) {
 	r.Int(1)
 }
 
-// writePrefixes writes the metrics of MEMORY PREFIXES. Binary prefixes count for the empty one, like those that the
-// reader may not see: two of them could get the same label, and Prometheus would refuse that.
+// writePrefixes writes the MEMORY PREFIXES metrics. Prefixes that the reader may not see are counted under the empty
+// prefix. So are binary prefixes, because two of them could get the same label, which Prometheus would reject.
 func (n *Node) writePrefixes(b *strings.Builder, sees labelRights) {
 	rows := n.all.PrefixesFor(func(prefix string) bool {
 		return utf8.ValidString(prefix) && sees(prefix, "MEMORY", "PREFIXES")

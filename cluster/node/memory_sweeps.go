@@ -9,29 +9,30 @@ import (
 	"duva/cluster/internal/ledger"
 )
 
-// A sweep learns its size only while it lists its keys, and its result must not depend on other sweeps. So the ledger
-// has a number of turns, each with the whole room of a sweep. A sweep that finds no free turn begins with a small
-// allowance. If it outgrows that, it drops its lists, waits for a turn, and begins again.
+// A sweep is a script that scans a sharded cluster. Its size only becomes known while it lists its keys, and its result
+// must not depend on other sweeps. The ledger therefore provides a number of turns, each of which grants a sweep's full
+// memory limit. A sweep that finds no free turn starts with a small allowance. If it outgrows that, it drops its lists,
+// waits for a turn, and starts over.
 
-// stalledSweep is the time without a step after which a sweep no longer keeps others waiting. Its client may have
-// stopped reading earlier replies.
+// stalledSweep is how long a sweep can go without progress before it stops blocking others. Its client may have stopped
+// reading earlier replies.
 const stalledSweep = 30 * time.Second
 
-// sweeps has the sweeps under way, at most one for each client.
+// sweeps tracks the sweeps in progress, at most one per client.
 type sweeps struct {
 	bytes atomic.Int64 // ledger.Sweeps
 
-	mu       sync.Mutex // may be taken under pauses.mu
+	mu       sync.Mutex // may be acquired while holding pauses.mu
 	byClient map[int64]*sweepBooking
-	turns    []*sweepBooking // those that have a turn
-	waiting  []*sweepBooking // in the order of their arrival
+	turns    []*sweepBooking // the sweeps that hold a turn
+	waiting  []*sweepBooking // in arrival order
 }
 
-// sweepBooking is the sweep of one client.
+// sweepBooking is the memory reservation of one client's sweep.
 type sweepBooking struct {
 	client  int64
 	bytes   int64
-	stepped time.Duration // the time of its last booking
+	stepped time.Duration // when it last called Book
 }
 
 // sweepMemory implements session.SweepMemory.
@@ -78,7 +79,7 @@ func (m sweepMemory) Release(client int64) {
 	}
 }
 
-// passTurns gives the free turns to the waiting sweeps, and wakes their clients. It also runs once a second.
+// passTurns gives free turns to waiting sweeps, and wakes their clients. It also runs once per second.
 func (m sweepMemory) passTurns() {
 	_, turns := m.node.memory.sheet().RoomForSweeps()
 	clients := m.node.memory.sweeps.admit(turns, m.node.sys.Elapsed())
@@ -92,7 +93,7 @@ func (m sweepMemory) passTurns() {
 	wakeAll(woken)
 }
 
-// admit fills a number of turns with waiting sweeps, and returns their clients.
+// admit gives turns to waiting sweeps until the given number of turns is in use, and returns those sweeps' clients.
 func (all *sweeps) admit(turns int, now time.Duration) (clients []int64) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -111,7 +112,7 @@ func (all *sweeps) admit(turns int, now time.Duration) (clients []int64) {
 	return clients
 }
 
-// remove ends the sweep of a client, and reports whether it had one.
+// remove ends a client's sweep, and reports whether it had one.
 func (all *sweeps) remove(client int64) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -133,7 +134,7 @@ func (all *sweeps) hasTurn(client int64) bool {
 	return slices.Contains(all.turns, all.byClient[client])
 }
 
-// awaitSweepTurn adds the client to those that passTurns wakes. It returns false if its sweep has got a turn meanwhile.
+// awaitSweepTurn registers the client to be woken by passTurns. It returns false if its sweep already has a turn.
 func (c *Client) awaitSweepTurn() bool {
 	p := &c.node.pauses
 	p.mu.Lock()

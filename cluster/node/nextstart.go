@@ -14,31 +14,32 @@ import (
 	"duva/config"
 )
 
-// The pause between two checks of the next start. It grows with the users, because each check parses them all.
+// The interval between checks of the next startup. It grows with the number of users, because each check parses them
+// all.
 const (
 	startCheckPause = 2 * time.Second
 	pausePerUser    = 10 * time.Millisecond
 )
 
-// nextStart describes what a restart would change for the clients.
+// nextStart describes what a restart would change for clients.
 type nextStart struct {
-	fault         error  // the reason why it would fail
-	changedUser   string // a user that it would add, delete or change; "": there is none
-	losesPassword bool   // the user default would refuse the password in the file of requirepass
+	fault         error  // why the restart would fail, or nil
+	changedUser   string // a user that it would add, delete or change, or ""
+	losesPassword bool   // the default user would reject the password in requirepass's file
 
-	ignoredUsers string // the users in the settings that differ from those of the cluster, in quotes; "": none do
-	loadsFetched bool   // the directory has an RDB file, and restore-from has put one there
+	ignoredUsers string // quoted names of configured users that differ from the cluster's, or ""
+	loadsFetched bool   // the directory has an RDB file, and restore-from has fetched one
 }
 
-// startCheck compares the next start with the running server from time to time.
+// startCheck periodically compares the running server with what a restart would produce.
 type startCheck struct {
 	due     time.Duration
-	running atomic.Bool // so a stalled disk does not fill the mailbox of the fileWorker
+	running atomic.Bool // keeps a stalled disk from filling the fileWorker's mailbox
 	result  atomic.Pointer[nextStart]
 	named   namedUsers
 }
 
-// poll begins a check if one is due, and returns the last result.
+// poll starts a check if one is due, and returns the latest result.
 func (c *startCheck) poll(n *Node) *nextStart {
 	if now := n.sys.Elapsed(); n.ports.NextSettings != nil && now >= c.due && !c.running.Swap(true) {
 		c.due = now + startCheckPause + time.Duration(len(n.Users().All()))*pausePerUser
@@ -50,10 +51,11 @@ func (c *startCheck) poll(n *Node) *nextStart {
 	return cmp.Or(c.result.Load(), new(nextStart))
 }
 
-// checkNextStart loads the settings and users as a start does, and compares them with those in force.
+// checkNextStart loads the settings and users as a restart would, and compares them with the current ones.
 //
-// It admits a changed password only if a start would, because applications that switch to it would otherwise be locked
-// out by the restart. It does not withdraw one that it has admitted, since they may use it already.
+// It only starts accepting a rotated password if a restart would accept it too, because applications that switch to it
+// would otherwise be locked out by the restart. It never withdraws a password once accepted, since applications may
+// already be using it.
 func checkNextStart(n *Node) {
 	w, present := &n.nodeActor.watched, n.Users()
 	r := cmp.Or(w.secrets.rotation.Load(), new(rotation))
@@ -83,8 +85,8 @@ func checkNextStart(n *Node) {
 	w.start.result.Store(&result)
 }
 
-// settingsAtNextStart returns the settings of a restart and the users that these define, or the error of that start. It
-// returns errors.ErrUnsupported if they are not known.
+// settingsAtNextStart returns the settings that a restart would load and the users that they define, or the error with
+// which it would fail. It returns errors.ErrUnsupported if they cannot be determined.
 func settingsAtNextStart(n *Node, present *acl.Users) (cfg *config.Config, own *acl.Users, err error) {
 	if n.ports.NextSettings == nil {
 		return nil, nil, errors.ErrUnsupported
@@ -95,11 +97,10 @@ func settingsAtNextStart(n *Node, present *acl.Users) (cfg *config.Config, own *
 	return cfg, own, err
 }
 
-// usersAtNextStart returns the users after a restart with those settings, or errors.ErrUnsupported if that is not
-// known.
+// usersAtNextStart returns the users after a restart with cfg, or errors.ErrUnsupported if they cannot be determined.
 func usersAtNextStart(n *Node, cfg *config.Config, present, own *acl.Users) (*acl.Users, error) {
 	switch {
-	case !n.Clustered() && hasFile(n, cfg.DBFilename+datadir.UsersSuffix): // a start adds the users of a backup
+	case !n.Clustered() && hasFile(n, cfg.DBFilename+datadir.UsersSuffix): // startup would add a backup's users
 		return nil, errors.ErrUnsupported
 	case !clusterOwnsUsers(n):
 		return own, nil
@@ -114,7 +115,7 @@ func clusterOwnsUsers(n *Node) bool {
 	return ok && cluster.OwnsUsers()
 }
 
-// hasFile reports whether the server's directory has a file.
+// hasFile reports whether the server's directory contains the named file.
 func hasFile(n *Node, name string) bool {
 	if n.ports.Disk == nil {
 		return false
@@ -123,7 +124,7 @@ func hasFile(n *Node, name string) bool {
 	return err == nil
 }
 
-// changedUsers returns the sorted names of the users that differ by more than a rotation of the password.
+// changedUsers returns the sorted names of the users that differ, other than by the password rotation r.
 func changedUsers(present, next *acl.Users, r *rotation) (names []string) {
 	words := func(rules string) []string { return slices.Compact(slices.Sorted(strings.FieldsSeq(rules))) }
 	for _, u := range slices.Concat(present.All(), next.All()) {

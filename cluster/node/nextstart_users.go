@@ -13,14 +13,15 @@ import (
 	"duva/persist/vfs"
 )
 
-// maxHadUsersBytes limits the file datadir.HadUsers. A larger one is not read, so deleted users go unreported.
+// maxHadUsersBytes limits the size of datadir.HadUsers. A larger file is not read, so deleted users go unreported.
 const maxHadUsersBytes = 16 << 20
 
-// ignoredUsers returns the users whose configuration has no effect, because the users of the cluster take precedence.
-// own has the users of the configuration.
+// ignoredUsers returns the users whose configuration has no effect, because the cluster's users take precedence. own
+// holds the users from the configuration.
 //
-// A user that the configuration has never defined is managed with ACL SETUSER, and is not reported. But deleting a line
-// is meant to revoke its user, so a file in the directory remembers each name until the cluster has dropped that user.
+// A user that the configuration has never defined is managed with ACL SETUSER, and is not reported. Deleting a user's
+// line, however, is meant to revoke that user, so a file in the data directory remembers each name until the cluster
+// has dropped it.
 func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotation) []string {
 	if !n.Clustered() {
 		return nil
@@ -43,7 +44,7 @@ func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotat
 		return nil
 	}
 	ignored := slices.DeleteFunc(changed, func(name string) bool { return !hasName(defined, name) })
-	// The finding password-ignored covers a password from a file of its own.
+	// A password from a separate file is covered by the password-ignored finding.
 	requires := cfg.RequirePass != "" && cfg.PasswordFile == "" && !hasName(defined, acl.Default)
 	refused := requires && present.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil
 	if ownsDefault && refused && !slices.Contains(deleted, acl.Default) {
@@ -60,8 +61,8 @@ func rememberUsers(n *Node, users *acl.Users) {
 	}
 }
 
-// definedUsers returns the sorted names of the users that a configuration defines. own has its users, and bare those
-// that it would have without its aclfile and user lines.
+// definedUsers returns the sorted names of the users that a configuration defines. own holds its users, and bare holds
+// the users that it would have without its aclfile and user lines.
 func definedUsers(own, bare *acl.Users) (names []string) {
 	for _, u := range own.All() {
 		if u.Name() != acl.Default || u.Rules() != bare.Default().Rules() {
@@ -72,20 +73,20 @@ func definedUsers(own, bare *acl.Users) (names []string) {
 	return names
 }
 
-// namedUsers remembers the users that a node's configuration has defined. The fileWorker owns it.
+// namedUsers remembers the users that a node's configuration has defined. It is owned by the fileWorker.
 type namedUsers struct {
-	wasReady bool // the node was ready at the last check, so it has learned the users of its cluster by now
+	wasReady bool // the node was ready at the last check, so it knows its cluster's users by now
 
-	// Only at a node without a disk:
+	// The remaining fields are only used on a diskless node.
 	text  string // stands in for the file datadir.HadUsers
-	known bool   // text is valid, or the configuration has no place for users
+	known bool   // text is valid, or the configuration has no aclfile or user lines
 }
 
-// deleted returns the changed users that the configuration once defined but no longer does. It stores their names for
-// the next check, together with the defined ones. After a disk error, the next check tries again.
+// deleted returns the changed users that the configuration used to define but no longer does. It stores their names for
+// the next check, together with the defined ones. After a disk error, the next check retries.
 //
-// If the earlier names are not known, each user that the cluster has when the node becomes ready counts as once
-// defined. A needless warning does less harm than a revoked password that silently keeps working.
+// If the earlier names are unknown, every user that the cluster has when the node becomes ready is assumed to have been
+// defined. A spurious warning does less harm than a revoked password that silently keeps working.
 func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bool) (deleted []string) {
 	mayForget := nu.wasReady
 	nu.wasReady = ready
@@ -104,7 +105,7 @@ func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bo
 		case hasName(changed, name):
 			deleted = append(deleted, name)
 			keep = append(keep, name)
-		case !mayForget: // the log may still bring the user
+		case !mayForget: // the user may still arrive through the log
 			keep = append(keep, name)
 		}
 	}
@@ -114,7 +115,8 @@ func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bo
 	return deleted
 }
 
-// add stores more names. If the earlier names are not known, it leaves them that way for deleted to resolve.
+// add stores additional names. If the earlier names are unknown, it does nothing, and leaves that for deleted to
+// resolve.
 func (nu *namedUsers) add(disk vfs.Disk, names []string) {
 	text, known, err := nu.load(disk)
 	if err != nil || !known {
@@ -128,8 +130,8 @@ func (nu *namedUsers) add(disk vfs.Disk, names []string) {
 	}
 }
 
-// load returns the stored names, one on each line. They are not known after a node without a disk has started, or if
-// the file is empty, as release 0.10.0 wrote it.
+// load returns the stored names, one per line. They are unknown after a diskless node has started, or if the file is
+// empty, which is how release 0.10.0 wrote it.
 func (nu *namedUsers) load(disk vfs.Disk) (text string, known bool, err error) {
 	if disk == nil {
 		return nu.text, nu.known, nil
@@ -159,7 +161,7 @@ func hasName(sorted []string, name string) bool {
 	return found
 }
 
-// quotedNames lists the first names for a sentence.
+// quotedNames formats up to 20 names for use in a sentence.
 func quotedNames(names []string) string {
 	const most = 20
 	var quoted []string
