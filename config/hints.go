@@ -114,11 +114,11 @@ func (s *Setting) valueHint(value string) string {
 // policy for all keys.
 func meantPolicy(text string, policies []string) (meant string) {
 	text = canonical(text)
-	least := 3
+	minDistance := 3
 	for _, spelling := range []string{text, "allkeys-" + text, "volatile-" + text} {
 		for _, policy := range policies {
-			if d := distance(spelling, policy); d < least && (d == 0 || spelling == text) {
-				meant, least = policy, d
+			if d := distance(spelling, policy); d < minDistance && (d == 0 || spelling == text) {
+				meant, minDistance = policy, d
 			}
 		}
 	}

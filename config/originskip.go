@@ -9,17 +9,17 @@ import (
 
 // This file limits the damage from an invalid continuation line of an origin, which must not prevent startup.
 
-const mostTypos = 2 // edit distance up to which a word counts as a misspelled option
+const maxTypos = 2 // edit distance up to which a word counts as a misspelled option
 
 // nearestOption returns the origin option that an unknown name probably means, or "".
 func nearestOption(name string) (nearest string) {
 	if resemblesColumns(name) {
 		return "columns"
 	}
-	least := mostTypos + 1
+	minDistance := maxTypos + 1
 	for _, option := range slices.Sorted(maps.Keys(originOptions)) {
-		if d := distance(name, option); d < least {
-			nearest, least = option, d
+		if d := distance(name, option); d < minDistance {
+			nearest, minDistance = option, d
 		}
 	}
 	return nearest
@@ -36,7 +36,7 @@ func optionHint(name string) string {
 
 func resemblesColumns(word string) bool {
 	word = strings.ToLower(word)
-	return word == "cols" || distance(word, "columns") <= mostTypos
+	return word == "cols" || distance(word, "columns") <= maxTypos
 }
 
 // meantColumns extracts the value of the columns option from an invalid line, or returns "". The list ends at a comment

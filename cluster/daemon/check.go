@@ -25,19 +25,19 @@ import (
 // inspect checks the data directory and the users. Both startup and --check begin with it. It changes no files. The
 // directory must already have passed cluster.CheckLevel, because inspect would misjudge files from a newer release.
 func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
-	users, usersFault := node.LoadUsers(cfg, findFile)
-	if usersFault != nil { // ACL LOAD replies with the same errors, so add the advice only here
-		usersFault = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%s",
-			acl.StartupMessage(usersFault))
+	users, usersErr := node.LoadUsers(cfg, findFile)
+	if usersErr != nil { // ACL LOAD replies with the same errors, so add the advice only here
+		usersErr = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%s",
+			acl.StartupMessage(usersErr))
 	}
-	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
+	warnings, passwordErr := cluster.CheckPassword(cfg, users, disk)
 	joined := cluster.HasMembersLog(disk)
 	if warning := cfg.TTLWarning(cfg.Member() || joined); warning != "" {
 		warnings = append(warnings, warning)
 	}
 	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined))
-	filesFault := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
-	return users, warnings, errors.Join(usersFault, passwordFault, filesFault, checkRedisCluster(cfg, disk))
+	filesErr := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
+	return users, warnings, errors.Join(usersErr, passwordErr, filesErr, checkRedisCluster(cfg, disk))
 }
 
 // checkRedisCluster refuses to create a single-node cluster in place of a Redis Cluster node that has peers.
@@ -66,19 +66,19 @@ const checkFailed = "duva: the check failed:\n%v\n"
 // check implements --check. It reports all problems with the configuration, and with the files, host names and memory
 // that it needs. err is the error from config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
-	faults := []error{err, settle(cfg)}
+	errs := []error{err, settle(cfg)}
 	disk := vfs.OS(cfg.Dir)
 	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil {
-		fmt.Fprintf(stderr, checkFailed, errors.Join(append(faults, err)...))
+		fmt.Fprintf(stderr, checkFailed, errors.Join(append(errs, err)...))
 		return exitUsage
 	}
 	users, warnings, err := inspect(cfg, disk)
-	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
-	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, ofKeys)
+	keyWarnings, keysErr := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
+	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, keyWarnings)
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
 		cfg.Cluster = true // the log makes the server a member, so it would open the cluster port
 	}
-	faults = slices.Concat(faults, []error{err, keysFault, checkRights(cfg, disk)}, netio.Check(cfg, machine.Memory()))
+	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, netio.Check(cfg, machine.Memory()))
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
 	}
@@ -86,9 +86,9 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stdout, note)
 	}
 	if cfg.Strict && len(cfg.Warnings) > 0 {
-		faults = append(faults, fmt.Errorf("--strict allows no warnings, but found %d", len(cfg.Warnings)))
+		errs = append(errs, fmt.Errorf("--strict allows no warnings, but found %d", len(cfg.Warnings)))
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		fmt.Fprintf(stderr, checkFailed, err)
 		return exitUsage
 	}
@@ -105,7 +105,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 
 // checkPermissions returns an error if this user may not access one of the write-ahead log's files in the working
 // directory. Startup finds that out by opening the log, which --check must not do while a server may be running.
-func checkRights(cfg *config.Config, disk vfs.Disk) error {
+func checkPermissions(cfg *config.Config, disk vfs.Disk) error {
 	if cfg.InMemory() || !cfg.AppendOnly && !cfg.Member() && persist.Exists(disk) != nil {
 		return nil
 	}

@@ -64,13 +64,13 @@ func enterVolume(cfg *config.Config) error {
 	if cfg.Image == "" || !stores || !errors.Is(netio.Writable("."), fs.ErrPermission) {
 		return nil
 	}
-	fault := fmt.Sprintf("user %[1]d cannot write to %[2]s, so a restart would lose all keys: run "+
+	problem := fmt.Sprintf("user %[1]d cannot write to %[2]s, so a restart would lose all keys: run "+
 		"'chown -R %[1]d' on the volume, or start the VERSION-compose image as root",
 		os.Geteuid(), cfg.Dir)
 	if cfg.Image == config.ComposeImage {
-		return errors.New(fault)
+		return errors.New(problem)
 	}
-	cfg.Warnings = append(cfg.Warnings, fault)
+	cfg.Warnings = append(cfg.Warnings, problem)
 	return nil
 }
 

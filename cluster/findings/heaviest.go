@@ -22,7 +22,7 @@ type Weight struct {
 
 // These limits keep a Heaviest within 4 MB.
 const (
-	mostWeighed  = 4096
+	maxWeighed   = 4096
 	weighedBytes = 1024 // longer keys are truncated
 )
 
@@ -33,8 +33,8 @@ func (h *Heaviest) Add(key []byte, weight int64) {
 		h.weights[i].Sum += weight
 		return
 	}
-	if h.places == nil || len(h.weights) == mostWeighed {
-		h.weights, h.places = h.Top(mostWeighed/2), map[string]int{}
+	if h.places == nil || len(h.weights) == maxWeighed {
+		h.weights, h.places = h.Top(maxWeighed/2), map[string]int{}
 		for i, w := range h.weights {
 			h.places[w.Key] = i
 		}

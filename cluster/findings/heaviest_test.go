@@ -9,11 +9,11 @@ import (
 
 func TestHeavyKeysSurviveManyLightOnes(t *testing.T) {
 	var h Heaviest
-	for i := range 3 * mostWeighed {
+	for i := range 3 * maxWeighed {
 		h.Add([]byte(strconv.Itoa(i)), 1)
 		h.Add([]byte("hot"), 2)
 		h.Add([]byte("warm"), 1)
 	}
-	assert.Equal(t, []Weight{{"hot", 6 * mostWeighed}, {"warm", 3 * mostWeighed}}, h.Top(2))
-	assert.LessOrEqual(t, len(h.places), mostWeighed)
+	assert.Equal(t, []Weight{{"hot", 6 * maxWeighed}, {"warm", 3 * maxWeighed}}, h.Top(2))
+	assert.LessOrEqual(t, len(h.places), maxWeighed)
 }

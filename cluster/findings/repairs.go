@@ -16,7 +16,7 @@ type Repairs struct {
 }
 
 // maxNameBytes limits the length of the list of file names in a finding. The rest is truncated.
-const mostNameBytes = 300
+const maxNameBytes = 300
 
 var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
 	when: "this node saved a replica to the set-aside folder in dir, because the cluster may be missing some of its " +
@@ -28,8 +28,8 @@ var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
 			return
 		}
 		names := f.Cluster.Repairs.SetAside
-		if len(names) > mostNameBytes {
-			names = names[:mostNameBytes] + ".."
+		if len(names) > maxNameBytes {
+			names = names[:maxNameBytes] + ".."
 		}
 		meaning := "These files in the data directory may hold the only copy of acknowledged writes: " + names + "."
 		if stranded := f.Cluster.Repairs.Stranded; stranded != "" {

@@ -6,7 +6,7 @@ import (
 )
 
 // maxResident is the fraction of the machine's memory above which a server with too little RAM is at risk.
-const mostResident = 0.9
+const maxResident = 0.9
 
 var machineTooSmall = rule{id: "machine-too-small", severity: Warning, memory: true, rest: time.Minute,
 	when: "maxmemory requires more RAM than the machine or container has, and the process uses more than 90% of " +
@@ -14,7 +14,7 @@ var machineTooSmall = rule{id: "machine-too-small", severity: Warning, memory: t
 	advice: "Lower maxmemory, or give the server more memory.",
 	find: func(f *Facts, found func(string, string)) {
 		tooSmall := f.Machine > 0 && f.NeededRAM > f.Machine
-		if tooSmall && f.value(Resident) > mostResident*float64(f.Machine) {
+		if tooSmall && f.value(Resident) > maxResident*float64(f.Machine) {
 			found("", fmt.Sprintf("The server needs up to %d MB of RAM but has %d MB, so the operating system may "+
 				"kill it.",
 				f.NeededRAM>>20, f.Machine>>20))

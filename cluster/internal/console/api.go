@@ -153,13 +153,13 @@ func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands
 
 // destructive lists the commands that a browser must confirm with the server's name, in case the user is looking at the
 // wrong server.
-var ruinous = map[string]bool{
+var destructive = map[string]bool{
 	"flushall": true, "flushdb": true, "shutdown": true, "cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
 }
 
 // asker is a localClient or a remoteClient.
 type asker interface {
-	ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error)
+	ask(ctx context.Context, limit int, args ...[]byte) (reply []byte, size int, err error)
 }
 
 // selectDB selects a database. On failure it writes an error response and returns false.
@@ -202,7 +202,7 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 	if err != nil {
 		return failure("ERR " + err.Error())
 	}
-	return shown(value)
+	return jsonValue(value)
 }
 
 // permit returns an error message for a change that the user has not unlocked or confirmed. It logs permitted changes,
@@ -212,7 +212,7 @@ func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refu
 	case change == "":
 	case v.left == 0:
 		return "LOCKED the console is read-only until changes are allowed"
-	case ruinous[change] && !v.confirmed:
+	case destructive[change] && !v.confirmed:
 		return "CONFIRM this command needs the name of the server, as in the address of the console"
 	default:
 		all := []slog.Attr{slog.String("user", v.user), slog.String("address", v.remote), slog.String("command", change)}
@@ -263,7 +263,7 @@ func failure(text string) any { return map[string]string{"error": text} }
 //	array, set       [...]
 //	null             null
 //	too long         {"cut": its length}
-func shown(v resp.Value) any {
+func jsonValue(v resp.Value) any {
 	switch {
 	case v.Null:
 		return nil
@@ -287,13 +287,13 @@ func shown(v resp.Value) any {
 	case resp.KindMap:
 		pairs := make([][2]any, len(v.List)/2)
 		for i := range pairs {
-			pairs[i] = [2]any{shown(v.List[2*i]), shown(v.List[2*i+1])}
+			pairs[i] = [2]any{jsonValue(v.List[2*i]), jsonValue(v.List[2*i+1])}
 		}
 		return map[string]any{"map": pairs}
 	case resp.KindArray, resp.KindSet, resp.KindPush:
 		list := make([]any, len(v.List))
 		for i := range list {
-			list[i] = shown(v.List[i])
+			list[i] = jsonValue(v.List[i])
 		}
 		return list
 	}

@@ -296,11 +296,11 @@ func TestBackupsAndBundlesAreRefused(t *testing.T) {
 
 func TestFewAnswersAreKept(t *testing.T) {
 	var s fanOutCache
-	for i := range 2 * mostShared {
+	for i := range 2 * maxShared {
 		question := strconv.Itoa(i)
 		assert.Equal(t, question, string(s.get(question, func() []byte { return []byte(question) })))
 	}
-	assert.LessOrEqual(t, len(s.answers), mostShared)
+	assert.LessOrEqual(t, len(s.answers), maxShared)
 }
 
 // TestViewersShareAnswers compares the numbers of the clients that have run the commands.

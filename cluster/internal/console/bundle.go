@@ -193,7 +193,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 	v := trustedClient(n)
 	defer v.close()
 	out := zip.NewWriter(w)
-	cover := &cover{key: key, commands: n}
+	redact := &redactor{key: key, commands: n}
 	for _, f := range bundledReplies {
 		var text strings.Builder
 		for _, command := range f.commands {
@@ -207,7 +207,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 				reply.Text = []byte(errorcode.HideOthers(string(reply.Text)))
 				_ = outbound.Print(&text, reply)
 			case "slowlog.txt":
-				cover.slowlog(&text, reply)
+				redact.slowlog(&text, reply)
 			case "findings.txt":
 				findingNames(&text, reply)
 			default:
@@ -226,7 +226,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 		return err
 	}
 	if recentLog != nil {
-		if err := addText(out, "log.txt", cover.log(string(recentLog()))); err != nil {
+		if err := addText(out, "log.txt", redact.log(string(recentLog()))); err != nil {
 			return err
 		}
 	}
@@ -271,13 +271,13 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 }
 
 // redactor hides key names and all values.
-type cover struct {
+type redactor struct {
 	key      []byte
 	commands *node.Node
 }
 
 // hash returns a short string that is the same for equal keys.
-func (c *cover) hash(key []byte) string {
+func (c *redactor) hash(key []byte) string {
 	h := hmac.New(sha256.New, c.key)
 	h.Write(key)
 	return "#" + hex.EncodeToString(h.Sum(nil)[:6])
@@ -285,7 +285,7 @@ func (c *cover) hash(key []byte) string {
 
 // slowlog writes the SLOWLOG GET entries: ID, time, duration and command. Keys are replaced by their hashes, and other
 // arguments by their lengths.
-func (c *cover) slowlog(w io.Writer, list resp.Value) {
+func (c *redactor) slowlog(w io.Writer, list resp.Value) {
 	for _, e := range list.List {
 		if len(e.List) < 4 {
 			continue
@@ -295,7 +295,7 @@ func (c *cover) slowlog(w io.Writer, list resp.Value) {
 	}
 }
 
-func (c *cover) command(args [][]byte) []string {
+func (c *redactor) command(args [][]byte) []string {
 	words := sliceutil.Map(args, func(arg []byte) string { return "(" + strconv.Itoa(len(arg)) + " bytes)" })
 	cmd := c.commands.Commands().Find(args)
 	if cmd == nil {
@@ -317,7 +317,7 @@ func (c *cover) command(args [][]byte) []string {
 var attribute = regexp.MustCompile(`(\w+=|"\w+":)("(?:[^"\\\n]|\\.)*")|(\w+=)(\S+)`)
 
 // log redacts lines of the server log. It hashes the names that applications choose, and removes their other data.
-func (c *cover) log(lines string) string {
+func (c *redactor) log(lines string) string {
 	return attribute.ReplaceAllStringFunc(lines, func(found string) string {
 		m := attribute.FindStringSubmatch(found)
 		head, value := m[1]+m[3], m[2]+m[4]
@@ -332,7 +332,7 @@ func (c *cover) log(lines string) string {
 }
 
 // attribute returns the redacted value of a log attribute.
-func (c *cover) attribute(name, value string) string {
+func (c *redactor) attribute(name, value string) string {
 	isSearchIndex := name == "index" && strings.Trim(value, "0123456789") != "" // a number is a Raft index
 	if name == "key" || name == "command" || name == "script" || isSearchIndex {
 		return c.hash([]byte(value))

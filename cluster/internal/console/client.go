@@ -82,18 +82,18 @@ func (v *localClient) close() { v.client.Close() }
 // ask runs a command and returns the reply, which is in RESP3 after HELLO 3. If the reply exceeds limit bytes, ask
 // returns only its size. An error reply from the node is not an error here. After an error, the localClient can only be
 // closed.
-func (v *localClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
-	return v.exchange(ctx, most, resp.AppendCommand(nil, args...))
+func (v *localClient) ask(ctx context.Context, limit int, args ...[]byte) (reply []byte, size int, err error) {
+	return v.exchange(ctx, limit, resp.AppendCommand(nil, args...))
 }
 
 // exchange is like ask, but for a pipeline. If a command closes the connection, the later replies are missing.
-func (v *localClient) exchange(ctx context.Context, most int, commands []byte) (reply []byte, size int, err error) {
+func (v *localClient) exchange(ctx context.Context, limit int, commands []byte) (reply []byte, size int, err error) {
 	if v.lost != nil {
 		return nil, 0, v.lost
 	}
 	v.client.Feed(commands)
 	take := func() {
-		if size += v.out.Len(); size <= most {
+		if size += v.out.Len(); size <= limit {
 			reply = v.out.AppendTo(reply)
 		} else {
 			reply = nil
@@ -196,8 +196,8 @@ func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*re
 func (e *remoteClient) close() { _ = e.conn.Close() }
 
 // ask is like localClient.ask.
-func (e *remoteClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+func (e *remoteClient) ask(ctx context.Context, limit int, args ...[]byte) (reply []byte, size int, err error) {
 	defer outbound.Interrupt(ctx, e.conn)()
-	reply, size, err = outbound.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)
+	reply, size, err = outbound.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, limit)
 	return reply, size, outbound.Reason(err)
 }

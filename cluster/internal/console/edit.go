@@ -65,42 +65,42 @@ type runner func(command ...argument) any
 // transactions can still make a single-command edit, which then runs directly after the checks.
 func (e *edit) apply(run runner) editOutcome {
 	for range editAttempts {
-		fault := faultIn(run(argument("WATCH"), e.Key))
-		if !e.canRunAfter(fault) {
-			return editOutcome{Error: fault}
+		errMsg := errorIn(run(argument("WATCH"), e.Key))
+		if !e.canRunAfter(errMsg) {
+			return editOutcome{Error: errMsg}
 		}
 		if outcome := e.check(run); outcome != (editOutcome{}) {
 			return outcome
 		}
-		if fault = faultIn(run(argument("MULTI"))); !e.canRunAfter(fault) {
-			return editOutcome{Error: fault}
+		if errMsg = errorIn(run(argument("MULTI"))); !e.canRunAfter(errMsg) {
+			return editOutcome{Error: errMsg}
 		}
-		if fault != "" {
-			return editOutcome{Error: faultIn(run(e.Commands[0]...))}
+		if errMsg != "" {
+			return editOutcome{Error: errorIn(run(e.Commands[0]...))}
 		}
 		for _, command := range e.Commands {
-			if fault := faultIn(run(command...)); fault != "" {
-				return editOutcome{Error: fault}
+			if errMsg := errorIn(run(command...)); errMsg != "" {
+				return editOutcome{Error: errMsg}
 			}
 		}
 		if replies := run(argument("EXEC")); replies != nil {
-			return editOutcome{Error: faultIn(replies)}
+			return editOutcome{Error: errorIn(replies)}
 		}
 	}
 	return editOutcome{Error: errKeyIsBusy}
 }
 
 // canRunAfter reports whether the edit can continue after WATCH or MULTI returned errMsg, which is "" on success.
-func (e *edit) canRunAfter(fault string) bool {
-	return fault == "" || len(e.Commands) == 1 && strings.HasPrefix(fault, "NOPERM")
+func (e *edit) canRunAfter(errMsg string) bool {
+	return errMsg == "" || len(e.Commands) == 1 && strings.HasPrefix(errMsg, "NOPERM")
 }
 
 // check returns an empty outcome if all expectations hold.
 func (e *edit) check(run runner) editOutcome {
 	for i, expected := range e.Expect {
 		reply := run(expected.Command...)
-		if fault := faultIn(reply); fault != "" {
-			return editOutcome{Error: fault}
+		if errMsg := errorIn(reply); errMsg != "" {
+			return editOutcome{Error: errMsg}
 		}
 		if text, _ := json.Marshal(reply); !sameJSON(text, expected.Reply) { // a reply always marshals
 			return editOutcome{Unmet: &i}
@@ -110,14 +110,14 @@ func (e *edit) check(run runner) editOutcome {
 }
 
 // errorIn returns the first error message in a reply in the format of jsonValue, or "".
-func faultIn(reply any) string {
+func errorIn(reply any) string {
 	switch reply := reply.(type) {
 	case map[string]string:
 		return reply["error"]
 	case []any:
 		for _, element := range reply {
-			if fault := faultIn(element); fault != "" {
-				return fault
+			if errMsg := errorIn(element); errMsg != "" {
+				return errMsg
 			}
 		}
 	}

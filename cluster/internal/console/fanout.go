@@ -65,7 +65,7 @@ func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient)
 }
 
 // maxShared is the maximum number of cached responses. Further requests get an uncached response.
-const mostShared = 64
+const maxShared = 64
 
 // fanOutCache holds the responses from the last shareTime, by user and request.
 type fanOutCache struct {
@@ -84,7 +84,7 @@ func (s *fanOutCache) get(question string, answer func() []byte) []byte {
 	key := sha256.Sum256([]byte(question))
 	s.mu.Lock()
 	a := s.answers[key]
-	if a == nil && len(s.answers) >= mostShared {
+	if a == nil && len(s.answers) >= maxShared {
 		s.mu.Unlock()
 		return answer()
 	}

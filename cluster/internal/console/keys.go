@@ -41,13 +41,13 @@ func (h *Handler) copyKey(w http.ResponseWriter, r *http.Request, v *localClient
 	if !selectDB(ctx, w, v, in.DB) {
 		return
 	}
-	fault := in.apply(func(command ...argument) any { return h.runOne(ctx, v, v, command, new(dumpBytes)) })
+	errMsg := in.apply(func(command ...argument) any { return h.runOne(ctx, v, v, command, new(dumpBytes)) })
 	h.describe(w.Header(), v)
-	_ = json.NewEncoder(w).Encode(editOutcome{Error: fault})
+	_ = json.NewEncoder(w).Encode(editOutcome{Error: errMsg})
 }
 
 // apply copies or renames the key. It returns an error message, or "" on success.
-func (k *keyCopy) apply(run runner) (fault string) {
+func (k *keyCopy) apply(run runner) (errMsg string) {
 	command := []argument{argument("COPY"), k.Key, k.To}
 	switch {
 	case k.Rename && k.ToDB != k.DB:
@@ -58,13 +58,13 @@ func (k *keyCopy) apply(run runner) (fault string) {
 		command = append(command, argument("DB"), argument(strconv.Itoa(k.ToDB)))
 	}
 	reply := run(command...)
-	switch fault := faultIn(reply); {
-	case strings.HasPrefix(fault, "CROSSSLOT") && k.Rename:
+	switch errMsg := errorIn(reply); {
+	case strings.HasPrefix(errMsg, "CROSSSLOT") && k.Rename:
 		return k.renameAcrossSlots(run)
-	case strings.HasPrefix(fault, "CROSSSLOT"):
+	case strings.HasPrefix(errMsg, "CROSSSLOT"):
 		return k.copyAcrossSlots(run)
-	case fault != "", reply == int64(1):
-		return fault
+	case errMsg != "", reply == int64(1):
+		return errMsg
 	case run(argument("TYPE"), k.Key) == "none":
 		return errNoKey
 	}
@@ -72,11 +72,11 @@ func (k *keyCopy) apply(run runner) (fault string) {
 }
 
 // copyAcrossSlots copies a key to another slot in a sharded cluster, which no single command can do.
-func (k *keyCopy) copyAcrossSlots(run runner) (fault string) {
+func (k *keyCopy) copyAcrossSlots(run runner) (errMsg string) {
 	const why = " (the new name has another slot, so this needs DUMP, PEXPIRETIME and RESTORE)"
 	dump, deadline := run(argument("DUMP"), k.Key), run(argument("PEXPIRETIME"), k.Key)
-	if fault := faultIn([]any{dump, deadline}); fault != "" {
-		return fault + why
+	if errMsg := errorIn([]any{dump, deadline}); errMsg != "" {
+		return errMsg + why
 	}
 	var payload argument
 	switch dump := dump.(type) {
@@ -96,33 +96,33 @@ func (k *keyCopy) copyAcrossSlots(run runner) (fault string) {
 		deadline = 0
 	}
 	if k.ToDB != k.DB {
-		if fault := faultIn(run(argument("SELECT"), argument(strconv.Itoa(k.ToDB)))); fault != "" {
-			return fault
+		if errMsg := errorIn(run(argument("SELECT"), argument(strconv.Itoa(k.ToDB)))); errMsg != "" {
+			return errMsg
 		}
 	}
-	switch fault = faultIn(run(argument("RESTORE"), k.To, argument(fmt.Sprint(deadline)), payload, argument("ABSTTL"))); {
-	case strings.HasPrefix(fault, "BUSYKEY"):
+	switch errMsg = errorIn(run(argument("RESTORE"), k.To, argument(fmt.Sprint(deadline)), payload, argument("ABSTTL"))); {
+	case strings.HasPrefix(errMsg, "BUSYKEY"):
 		return errTaken
-	case fault != "":
-		return fault + why
+	case errMsg != "":
+		return errMsg + why
 	}
 	return ""
 }
 
 // renameAcrossSlots copies a key to another slot, and then deletes the original unless it has changed in the meantime,
 // so that no write is lost.
-func (k *keyCopy) renameAcrossSlots(run runner) (fault string) {
+func (k *keyCopy) renameAcrossSlots(run runner) (errMsg string) {
 	multi, del := []argument{argument("MULTI")}, []argument{argument("DEL"), k.Key}
 	// Queue and discard the deletion first, so that no copy is made for a user who may not delete the key.
-	if _, fault := inTurn(run, multi, del, []argument{argument("DISCARD")}, []argument{argument("WATCH"), k.Key}); fault != "" {
-		return fault + " (the new name has another slot, so this needs a transaction with DEL)"
+	if _, errMsg := inTurn(run, multi, del, []argument{argument("DISCARD")}, []argument{argument("WATCH"), k.Key}); errMsg != "" {
+		return errMsg + " (the new name has another slot, so this needs a transaction with DEL)"
 	}
-	if fault := k.copyAcrossSlots(run); fault != "" {
-		return fault
+	if errMsg := k.copyAcrossSlots(run); errMsg != "" {
+		return errMsg
 	}
-	switch replies, fault := inTurn(run, multi, del, []argument{argument("EXEC")}); {
-	case fault != "":
-		return "ERR the key has been copied to the new name, but the old one may still exist: " + fault
+	switch replies, errMsg := inTurn(run, multi, del, []argument{argument("EXEC")}); {
+	case errMsg != "":
+		return "ERR the key has been copied to the new name, but the old one may still exist: " + errMsg
 	case replies == nil:
 		return "ERR the key has been copied to the new name, but the old one was not deleted, because it has changed meanwhile"
 	}
@@ -130,14 +130,14 @@ func (k *keyCopy) renameAcrossSlots(run runner) (fault string) {
 }
 
 // inTurn runs commands in order until one fails, and returns the last reply.
-func inTurn(run runner, commands ...[]argument) (reply any, fault string) {
+func inTurn(run runner, commands ...[]argument) (reply any, errMsg string) {
 	for _, command := range commands {
 		reply = run(command...)
-		if fault = faultIn(reply); fault != "" {
+		if errMsg = errorIn(reply); errMsg != "" {
 			break
 		}
 	}
-	return reply, fault
+	return reply, errMsg
 }
 
 // deletion is the response of deleteKeys. A key that does not exist counts as neither deleted nor failed.
@@ -183,12 +183,12 @@ func (v *localClient) delete(ctx context.Context, keys []argument) (d deletion) 
 	replies, _, lost := v.exchange(ctx, answerBytes, commands)
 	for range keys {
 		reply, size, err := resp.Decode(replies)
-		fault := reply.Err()
+		errMsg := reply.Err()
 		if err != nil || size == 0 {
-			fault, size = fmt.Sprint("UNKNOWN the key may or may not have been deleted: ", cmp.Or(lost, v.lost, err)), 0
+			errMsg, size = fmt.Sprint("UNKNOWN the key may or may not have been deleted: ", cmp.Or(lost, v.lost, err)), 0
 		}
-		if replies = replies[size:]; fault != "" {
-			d.Failed, d.Error = d.Failed+1, cmp.Or(d.Error, fault)
+		if replies = replies[size:]; errMsg != "" {
+			d.Failed, d.Error = d.Failed+1, cmp.Or(d.Error, errMsg)
 		} else {
 			d.Deleted += reply.Int
 		}
