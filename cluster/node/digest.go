@@ -57,11 +57,11 @@ const (
 
 	// digestPressureBytes is the snapshot memory above which digests stop pausing between slices. They wait before
 	// reporting their result instead, so that their share of CPU time stays the same.
-	digestsHold = 1 << 20
+	digestPressureBytes = 1 << 20
 
 	// Writes are slightly slower while a cut is open. Once writers have copied hurryBytes between two slices, the
 	// remaining slices are therefore only hurriedPause apart. Such a digest also waits before reporting its result.
-	hurryFrom    = 64 << 10
+	hurryBytes   = 64 << 10
 	hurriedPause = 4 * time.Millisecond
 )
 
@@ -89,7 +89,7 @@ func (d *digest) slice() {
 		d.cut.End(a.owner)
 	}
 	_, _, copied := d.cut.Progress(a.owner)
-	d.bytes, d.hurried = 0, d.hurried || copied >= hurryFrom
+	d.bytes, d.hurried = 0, d.hurried || copied >= hurryBytes
 	for step := 0; d.cut != nil && step < digestSteps && d.bytes < digestBytes; step++ {
 		d.hashItems()
 		if d.cut.Step(a.owner, &d.items) {
@@ -130,7 +130,7 @@ func (q *digests) take(n *Node, d *digest) {
 
 // resume continues or completes the digests whose wait is over.
 func (q *digests) resume(n *Node) {
-	paid, pressed := q.budget.Paid(n.sys.Elapsed()), n.memory.cuts.Load() >= digestsHold
+	paid, pressed := q.budget.Paid(n.sys.Elapsed()), n.memory.cuts.Load() >= digestPressureBytes
 	q.waiting = slices.DeleteFunc(q.waiting, func(d *digest) bool {
 		d.abandoned = q.latest[d.shard] != d
 		switch {

@@ -102,11 +102,11 @@ func (l *shardLog) Prepare() {
 	a, s := l.shardActor, l.s
 	s.Terms = termsOf(a.node.Config(), a.node.level())
 	room, free := a.roomOf(s)
-	least := quota.Unlimited.Credit
+	minFree := quota.Unlimited.Credit
 	for _, g := range s.grants {
-		least = min(least, g.Report.Free)
+		minFree = min(minFree, g.Report.Free)
 	}
-	s.Ease(least)
+	s.Ease(minFree)
 	// Nothing is evicted while memory is being freed, so the nodes' reserves may take seconds to recover.
 	if a.node.memory.freeing() {
 		room = room.WithReserves(s.grants, s.Ledger.Grown(), a.node.slackOfLog(room.Limit))
@@ -132,7 +132,7 @@ func (l *shardLog) Prepare() {
 
 // policyTimeout is how long we wait for the nodes to agree on the eviction policy. After that, the leader's policy
 // applies.
-const policyTime = 3 * time.Second
+const policyTimeout = 3 * time.Second
 
 // awaitsPolicy reports whether this node's policy evicts while another node's does not, and the mismatch is less than
 // policyTimeout old. When one CONFIG SET changes both maxmemory and the shared policy, a node's new limit can arrive
@@ -144,7 +144,7 @@ func (a *shardActor) awaitsPolicy(s *logState) bool {
 		return false
 	}
 	now := a.node.sys.Elapsed()
-	s.policyDue = cmp.Or(s.policyDue, now+policyTime)
+	s.policyDue = cmp.Or(s.policyDue, now+policyTimeout)
 	return now < s.policyDue
 }
 

@@ -57,7 +57,7 @@ const (
 	reportPeriod = 100 * time.Millisecond
 	reportRest   = 4 * time.Millisecond // minimum time between two reports
 	// reportTTL is how long a report stays valid, and so how long a silent node can keep a shard from growing.
-	reportTerm   = time.Second
+	reportTTL    = time.Second
 	quotaMailbox = 1024
 )
 
@@ -141,7 +141,7 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 	before := *q.heard.Load()
 	heard := slices.DeleteFunc(slices.Clone(before), func(h heardReport) bool { return h.from == m.from || h.until <= now })
 	if m.Report != nil {
-		m.until = now + reportTerm
+		m.until = now + reportTTL
 		heard = append(heard, m)
 		if m.Limit != 0 {
 			q.limited = m.until + reportPeriod // one more tick is needed to drop the report

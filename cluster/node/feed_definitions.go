@@ -60,17 +60,17 @@ func (f *replicaFeed) attachReplica(replica feed.Replica) (*feed.Reader, []byte)
 // sendLibraries sends the commands that turn before into after. Deletions come first, because a function may have moved
 // to another library.
 func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
-	lacks := func(all *script.Libraries, l *script.Library) bool {
+	missingFrom := func(all *script.Libraries, l *script.Library) bool {
 		return all.Get(l.Name) == nil || all.Get(l.Name).Text != l.Text
 	}
 	var commands []byte
 	for _, l := range before.All() {
-		if lacks(after, l) {
+		if missingFrom(after, l) {
 			commands = resp.AppendCommandString(commands, "FUNCTION", "DELETE", l.Name)
 		}
 	}
 	for _, l := range after.All() {
-		if !lacks(before, l) {
+		if !missingFrom(before, l) {
 			continue
 		}
 		if l.Level > level.Libraries {
@@ -91,11 +91,11 @@ func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 	if f.ServesValkey() {
 		create, drop, unalias = "FT.CREATE", "FT.DROPINDEX", "FT.ALIASDEL"
 	}
-	lacks := func(all *indexset.Set, d *indexset.Definition) bool {
+	missingFrom := func(all *indexset.Set, d *indexset.Definition) bool {
 		return all.Get(d.Name()) == nil || all.Get(d.Name()).Digest != d.Digest
 	}
 	for _, d := range before.All() {
-		if lacks(after, d) {
+		if missingFrom(after, d) {
 			f.Append(resp.AppendCommandString(nil, drop, d.Name())) // also drops its aliases
 			continue
 		}
@@ -110,7 +110,7 @@ func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 		f.Forget(feed.Indexes)
 	}
 	for _, d := range after.All() {
-		if lacks(before, d) {
+		if missingFrom(before, d) {
 			args, _, _ := resp.CutCommand(nil, []byte(d.Text))
 			_, args, _ = indexset.CutAliases(args)
 			args[0] = []byte(create)
@@ -118,7 +118,7 @@ func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 			f.Append(resp.AppendCommand(nil, args...))
 		}
 		for _, alias := range d.Aliases {
-			if lacks(before, d) || !slices.Contains(before.Get(d.Name()).Aliases, alias) {
+			if missingFrom(before, d) || !slices.Contains(before.Get(d.Name()).Aliases, alias) {
 				f.Append(resp.AppendCommandString(nil, "FT.ALIASUPDATE", alias, d.Name()))
 			}
 		}

@@ -175,19 +175,19 @@ func (h handshake) age(server feed.Server) feed.Age {
 // fitDump returns the RDB version to send to a replica, given that the data needs at least minVersion. It may also mark
 // the replica as newer than its handshake suggested, because only a server that can load the file will go on to read
 // the stream.
-func fitDump(replica *feed.Replica, least int) (version int, err error) {
+func fitDump(replica *feed.Replica, minVersion int) (version int, err error) {
 	switch valkey := replica.Server == feed.Valkey; {
-	case least == rdb.Version:
-	case valkey && least > rdb.VersionExpiring:
+	case minVersion == rdb.Version:
+	case valkey && minVersion > rdb.VersionExpiring:
 		return 0, errFeedExtended
 	case valkey && replica.Age == feed.BeforeFieldTTLs:
 		return 0, errFeedFieldTTLs
 	case valkey:
 		return rdb.VersionValkey, nil
-	case least == rdb.VersionExpiring:
+	case minVersion == rdb.VersionExpiring:
 		replica.Age = min(replica.Age, feed.BeforeExtendedStreams)
 	default:
 		replica.Age = feed.Current
 	}
-	return least, nil
+	return minVersion, nil
 }

@@ -120,9 +120,9 @@ func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
 	if n.sharesAllSettings() || n.ports.Disk == nil {
 		return cfg
 	}
-	const mostDigits = 20
+	const maxDigits = 20
 	fenced, name := cfg, cfg.DBFilename+datadir.FenceSuffix
-	value, err := vfs.ReadFile(n.ports.Disk, name, mostDigits)
+	value, err := vfs.ReadFile(n.ports.Disk, name, maxDigits)
 	if err == nil {
 		fenced, err = cfg.Set(settings.Fence, string(value))
 	}

@@ -30,8 +30,8 @@ func (n *Node) hitCurve() []cache.CurvePoint {
 	if limit == 0 || n.Config().MaxMemoryPolicy != config.NoEviction {
 		return curve
 	}
-	least := min(limit, other+n.memory.ofOwners()) // below this limit, every write would fail
-	return slices.DeleteFunc(curve, func(p cache.CurvePoint) bool { return p.Bytes < least })
+	minLimit := min(limit, other+n.memory.ofOwners()) // below this limit, every write would fail
+	return slices.DeleteFunc(curve, func(p cache.CurvePoint) bool { return p.Bytes < minLimit })
 }
 
 // memoryCurve implements MEMORY CURVE. Like INFO, it does not wait for a busy shard actor.

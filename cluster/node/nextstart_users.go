@@ -163,13 +163,13 @@ func hasName(sorted []string, name string) bool {
 
 // quotedNames formats up to 20 names for use in a sentence.
 func quotedNames(names []string) string {
-	const most = 20
+	const maxNames = 20
 	var quoted []string
-	for _, name := range names[:min(len(names), most)] {
+	for _, name := range names[:min(len(names), maxNames)] {
 		quoted = append(quoted, fmt.Sprintf("%.100q", name))
 	}
-	if len(names) > most {
-		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-most))
+	if len(names) > maxNames {
+		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-maxNames))
 	}
 	return strings.Join(quoted, ", ")
 }
