@@ -77,10 +77,10 @@ func (l *loader) warnOfOrigins() {
 			l.warn("origin %s: %s", o.Pattern, warning)
 		}
 		stars := strings.Count(o.Pattern, "*")
+		// Besides the wildcards, set takes a value and a deadline.
 		for _, s := range []struct {
 			option, sql string
 			parameters  int
-			// set also takes value and deadline
 		}{{"get", o.Get, stars}, {"set", o.Set, stars + 2}, {"del", o.Del, stars}} {
 			if p := o.quotedParameter(s.sql, s.parameters); p != "" {
 				l.warn("origin %s: %s does not use its parameter %s, which appears only in quotes or a comment: write "+
