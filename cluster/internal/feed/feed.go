@@ -6,20 +6,20 @@ import (
 	"sync"
 )
 
-// Limits bound the memory of a Feed, in bytes.
+// Limits bounds a Feed's memory, in bytes.
 type Limits struct {
-	Backlog int64 // stays for replicas that reconnect
-	Reader  int64 // a reader is closed if it is behind by more than this and Backlog; 0: never
+	Backlog int64 // how much of the stream is kept for replicas that reconnect
+	Reader  int64 // a reader is closed if it lags by more than both this and Backlog; 0 means no limit
 }
 
-// ErrSlow closes a reader that exceeds Limits.Reader.
+// ErrSlow is the error with which a reader is closed when it exceeds Limits.Reader.
 var ErrSlow = errors.New("the replica fell further behind than client-output-buffer-limit allows")
 
 const blockBytes = 64 << 10
 
 type block [blockBytes]byte
 
-// Feed is the replication stream of a node. The zero value has no history. Any goroutine may call its methods.
+// Feed is a node's replication stream. The zero value has no history. It is safe for concurrent use.
 type Feed struct {
 	mu      sync.Mutex
 	limits  Limits
@@ -29,19 +29,19 @@ type Feed struct {
 	history
 }
 
-// history is the stream since a full sync that no other replica shared.
+// history is the stream since the last full sync that started while no other replica was connected.
 type history struct {
-	id         string // "": there is none, and Append does nothing
-	first, end int64  // the offsets before the first byte of blocks, and behind the last one
+	id         string // empty if there is no history, in which case Append does nothing
+	first, end int64  // the offsets before the first byte in blocks, and after the last
 	blocks     []*block
-	spare      *block // the last one that was dropped, so a full backlog allocates no blocks
+	spare      *block // the last dropped block, reused so that a full backlog doesn't allocate
 
-	served [servers]bool // has had a full sync
-	oldest Age           // of these replicas
+	served [servers]bool // which kinds of server have had a full sync
+	oldest Age           // the oldest Age among those replicas
 	used   [features]bool
 }
 
-// firstOffset is not 0, because some tools take that for "nothing received" and never acknowledge it.
+// firstOffset is not 0, because some tools take 0 to mean "nothing received" and never acknowledge it.
 const firstOffset = 1
 
 // SetLimits replaces the limits.
@@ -52,8 +52,8 @@ func (f *Feed) SetLimits(l Limits) {
 	f.trim()
 }
 
-// Attach returns a reader for all later commands. The caller begins its dump at the same instant. If there is no other
-// reader, a new history begins with the id.
+// Attach returns a reader for all future commands. The caller must start its RDB snapshot at the same instant. If there
+// is no other reader, a new history starts with the given id.
 func (f *Feed) Attach(id string, to Replica) *Reader {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -68,7 +68,7 @@ func (f *Feed) Attach(id string, to Replica) *Reader {
 	return f.add(to, f.end)
 }
 
-// Resume returns a reader that continues where the replica has stopped, or nil if the backlog lacks that position.
+// Resume returns a reader that continues where the replica left off, or nil if that position is not in the backlog.
 func (f *Feed) Resume(to Replica) *Reader {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -87,7 +87,7 @@ func (f *Feed) add(to Replica, at int64) *Reader {
 	return r
 }
 
-// Append adds commands to the stream, and wakes the readers that wait.
+// Append adds commands to the stream, and wakes any waiting readers.
 func (f *Feed) Append(commands []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -100,7 +100,7 @@ func (f *Feed) Append(commands []byte) {
 		commands, f.end = commands[n:], f.end+int64(n)
 	}
 	for _, r := range f.readers {
-		r.rouse()
+		r.notify()
 	}
 }
 
@@ -128,7 +128,7 @@ func (f *Feed) trim() {
 	}
 }
 
-// Interrupt closes all readers. Their replicas may continue later.
+// Interrupt closes all readers. Their replicas can resume later.
 func (f *Feed) Interrupt(cause error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -1,27 +1,27 @@
 package feed
 
-// A replica tells its master neither which commands it knows, nor that one has failed. So the Feed notes the writes
-// that some servers cannot take.
+// A replica tells its master neither which commands it supports nor when one fails. So the Feed tracks the kinds of
+// writes that some servers cannot apply.
 
-// Feature is a kind of such writes.
+// Feature is a kind of write that some servers cannot apply.
 type Feature uint8
 
 // The features.
 const (
 	Indexes   Feature = iota
-	ServerAPI         // a library of functions that uses the name server
+	ServerAPI         // a function library that refers to the Lua global "server"
 	modules
 	extendedStreams
 	highDatabases
-	fieldTTLs      // sent with a guard
-	recentCommands // sent without one
+	fieldTTLs      // hash field TTLs, wrapped in a guard script
+	recentCommands // newer commands that were sent without a guard
 	features
 )
 
-// Gap describes writes that a replica may lack.
+// Gap describes writes that a replica may be missing.
 type Gap struct{ Subject, Meaning string }
 
-// risks says which servers may lack each feature.
+// risks lists which servers may not support each feature.
 var risks = [features]struct {
 	redis, valkey bool
 	Gap
@@ -49,17 +49,17 @@ var risks = [features]struct {
 			"transactions and scripts."}},
 }
 
-// defaultDatabases is the default of the setting databases in Redis and Valkey.
+// defaultDatabases is the default number of databases in Redis and Valkey.
 const defaultDatabases = 16
 
-// Use notes that the stream has a feature.
+// Use records that the stream contains a feature.
 func (f *Feed) Use(feature Feature) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.used[feature] = true
 }
 
-// Forget notes that nothing with one of some features exists any more.
+// Forget records that no data using the given features exists any more.
 func (f *Feed) Forget(gone ...Feature) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -68,23 +68,23 @@ func (f *Feed) Forget(gone ...Feature) {
 	}
 }
 
-// ForgetKeys notes that the stream deletes all keys.
+// ForgetKeys records that the stream has deleted all keys.
 func (f *Feed) ForgetKeys() {
 	f.Forget(modules, extendedStreams, highDatabases, fieldTTLs, recentCommands)
 }
 
-// UseModules notes a write of a JSON document or a Bloom filter.
+// UseModules records a write to a JSON document or a Bloom filter.
 func (f *Feed) UseModules() { f.Use(modules) }
 
-// UseDatabase notes a write in a database.
+// UseDatabase records a write to database db.
 func (f *Feed) UseDatabase(db int) {
 	if db >= defaultDatabases {
 		f.Use(highDatabases)
 	}
 }
 
-// UseExtendedStreams notes a write of XNACK or XADD IDMP, and reports whether it may be sent. Valkey and Redis 7
-// would discard the whole transaction around it.
+// UseExtendedStreams records an XNACK or XADD IDMP, and reports whether it may be sent. Valkey and Redis 7 would
+// discard the whole transaction that contains it.
 func (f *Feed) UseExtendedStreams() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,14 +98,15 @@ func (f *Feed) UseExtendedStreams() bool {
 	return true
 }
 
-// UseFieldTTLs notes that a field of a hash gets a TTL, and reports whether a script must guard the command.
+// UseFieldTTLs records that a hash field is getting a TTL, and reports whether the command must be wrapped in a guard
+// script.
 func (f *Feed) UseFieldTTLs() (guarded bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
 	case f.oldest < BeforeFieldTTLs:
 		return false
-	case f.served[Duva]: // IMPORT runs no scripts
+	case f.served[Duva]: // IMPORT doesn't run scripts
 		f.used[recentCommands] = true
 		return false
 	}
@@ -113,7 +114,7 @@ func (f *Feed) UseFieldTTLs() (guarded bool) {
 	return true
 }
 
-// ServesValkey reports whether a Valkey has had a full sync of the present history.
+// ServesValkey reports whether a Valkey replica has had a full sync in the current history.
 func (f *Feed) ServesValkey() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

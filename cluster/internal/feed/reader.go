@@ -10,50 +10,50 @@ type Server uint8
 
 // The servers.
 const (
-	Redis Server = iota // or a tool that does not name itself
+	Redis Server = iota // or a tool that doesn't identify itself
 	Valkey
 	Duva
 	servers
 )
 
-// Age says how old the release of a replica may be. Redis does not tell its version, so this is a bound.
+// Age is an upper bound on how old a replica's release is. It is only a bound because Redis doesn't report its version.
 type Age uint8
 
 // The ages, from the newest releases to the oldest.
 const (
-	Current               Age = iota // or a tool
-	BeforeExtendedStreams            // it may be a Redis before 8.8
-	BeforeFieldTTLs                  // it may be a Redis before 7.4, or is a Valkey before 9
+	Current               Age = iota // a current release, or a tool
+	BeforeExtendedStreams            // possibly Redis before 8.8
+	BeforeFieldTTLs                  // possibly Redis before 7.4, or Valkey before 9
 )
 
-// Replica is what a replica has told with REPLCONF and PSYNC.
+// Replica holds what a replica has reported through REPLCONF and PSYNC.
 type Replica struct {
 	Server  Server
 	Age     Age
 	Host    string
-	Port    int    // on which it listens; 0: unknown
-	History string // the id of the stream that it wants to continue
-	Next    int64  // the offset of the first byte that it lacks
+	Port    int    // its listening port, or 0 if unknown
+	History string // the id of the stream that it wants to resume
+	Next    int64  // the offset of the first byte that it needs
 }
 
 // Reader is the position of one replica in a Feed.
 type Reader struct {
 	History string // the id of the stream
-	From    int64  // the offset at which the reader has begun
+	From    int64  // the offset at which the reader started
 
 	feed    *Feed
 	replica Replica
 
-	// The mutex of the feed guards these.
+	// These fields are guarded by the feed's mutex.
 	at, acked int64
-	online    bool          // the replica has loaded its dump
-	silent    time.Duration // since the last acknowledgement
-	wake      func()        // nil: the reader does not wait
-	err       error         // why the reader is closed
+	online    bool          // the replica has loaded its RDB file
+	silent    time.Duration // time since the last acknowledgement
+	wake      func()        // nil unless the reader is waiting
+	err       error         // why the reader was closed, or nil
 }
 
-// Read copies the next bytes of the stream to p. If there are none it returns 0, and wake is called once when that
-// changes. wake must neither block nor use the Feed. The error says why the reader is closed.
+// Read copies the next bytes of the stream to p. If there are none, it returns 0, and wake is called once when more
+// arrive or the reader is closed. wake must not block or use the Feed. If the reader is closed, err gives the reason.
 func (r *Reader) Read(p []byte, wake func()) (n int, err error) {
 	f := r.feed
 	f.mu.Lock()
@@ -73,21 +73,21 @@ func (r *Reader) Read(p []byte, wake func()) (n int, err error) {
 	return n, nil
 }
 
-func (r *Reader) rouse() {
+func (r *Reader) notify() {
 	if r.wake != nil {
 		r.wake()
 		r.wake = nil
 	}
 }
 
-// Acknowledge notes that the replica has applied the stream up to an offset.
+// Acknowledge records that the replica has applied the stream up to offset.
 func (r *Reader) Acknowledge(offset int64) {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
 	r.acked, r.online, r.silent = max(r.acked, min(offset, r.at)), true, 0
 }
 
-// Close ends the reader. The first cause counts.
+// Close closes the reader. If it is called more than once, the first cause is kept.
 func (r *Reader) Close(cause error) {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
@@ -100,7 +100,7 @@ func (r *Reader) close(cause error) {
 	}
 	f := r.feed
 	r.err = cause
-	r.rouse()
+	r.notify()
 	f.readers = slices.DeleteFunc(f.readers, func(other *Reader) bool { return other == r })
 	if !r.online || cause == ErrSlow {
 		f.failure = Failure{Replica: r.replica, Cause: cause}

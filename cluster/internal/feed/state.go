@@ -4,15 +4,15 @@ import "time"
 
 // State describes a Feed at one instant.
 type State struct {
-	History    string // "": there is none, and the offsets are 0
-	First, End int64  // the offsets before and behind the backlog
+	History    string // empty if there is no history, in which case the offsets are 0
+	First, End int64  // the offsets before and after the backlog
 	Links      []Link
 	Gaps       []Gap
 	Failure    Failure
 	Syncs      Syncs
 }
 
-// Syncs counts the syncs. Missed are the full ones of replicas that have asked for a partial one.
+// Syncs counts replica syncs. Missed counts the full syncs of replicas that had asked for a partial one.
 type Syncs struct{ Full, Partial, Missed int64 }
 
 // ResetSyncs sets the counts to 0.
@@ -25,28 +25,28 @@ func (f *Feed) ResetSyncs() {
 // Link describes a connected replica.
 type Link struct {
 	Replica
-	Online bool          // it has loaded its dump
-	Offset int64         // that it has acknowledged
-	Silent time.Duration // since then
+	Online bool          // it has loaded its RDB file
+	Offset int64         // the last offset that it acknowledged
+	Silent time.Duration // time since that acknowledgement
 }
 
-// Failure describes the last replica that was too slow or has not completed its full sync.
+// Failure describes the last replica that was too slow or did not complete its full sync.
 type Failure struct {
 	Replica
-	Cause error // nil: there was none within failureTerm
+	Cause error // nil if there was no failure within failureTerm
 	age   time.Duration
 }
 
 const failureTerm = time.Minute
 
-// Refuse notes that a replica cannot get a full sync until a person acts.
+// Refuse records that a replica cannot get a full sync until an operator intervenes.
 func (f *Feed) Refuse(to Replica, cause error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.failure = Failure{Replica: to, Cause: cause}
 }
 
-// Tick notes that some time has passed, and frees the blocks that slow readers have passed meanwhile.
+// Tick advances the Feed's timers, and frees the blocks that slow readers have finished with since the last call.
 func (f *Feed) Tick(passed time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -60,7 +60,7 @@ func (f *Feed) Tick(passed time.Duration) {
 	}
 }
 
-// State returns the present state.
+// State returns the current state.
 func (f *Feed) State() State {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -71,7 +71,7 @@ func (f *Feed) State() State {
 	return s
 }
 
-// Behind returns the bytes that the slowest replica has not acknowledged.
+// Behind returns how many bytes the slowest replica has yet to acknowledge.
 func (s State) Behind() (bytes int64) {
 	for _, l := range s.Links {
 		bytes = max(bytes, s.End-max(l.Offset, s.First))
