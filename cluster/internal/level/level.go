@@ -1,166 +1,178 @@
-// Package level lists what each level of a cluster adds.
+// Package level lists what each feature level adds.
 //
-// Two releases run side by side during an upgrade, and a log outlives the release that wrote it. So each change of a
-// stored format, of a peer message or of the effect of a log entry belongs to a level. A cluster rises to a level only
-// when all its members know it, and an entry keeps the effect of the level at which it was written.
+// Two releases run side by side during an upgrade, and a log outlives the release that wrote it. So every change to a
+// stored format, a peer message or the effect of a log entry belongs to a level. A cluster only moves to a level once
+// all of its members support it, and an entry always has the effect of the level at which it was written.
 //
-// A released level never changes. A new command or option states its level in its row: see cache.Command.Level.
-// Package cache and those below it cannot import this one, so they name a changed effect by a constant of their own,
-// which ends in Level. The comment of each level lists these, and a test checks that none is missing.
+// A released level never changes. A new command or option declares its level in its definition; see
+// cache.Command.Level. Package cache and its subpackages cannot import this one, so they mark each changed effect with
+// their own constant, whose name ends in Level. Each level's comment lists those constants, and a test checks that none
+// is missing.
 package level
 
 const (
-	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
+	// Oldest is the lowest level that any supported release creates. Entries that don't record a level use this one.
 	Oldest = 3
-	// Newest is the highest level that this release knows.
+	// Newest is the highest level that this release supports.
 	Newest = 12
 )
 
-// FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
+// FewMembers is the maximum number of members that a node without ManyMembers can decode.
 const FewMembers = 32
 
 // Levels 2 and 3, of release 0.1.0.
 //
-//   - cache.legacyLevel: the last level whose entries do not state it
+//   - cache.legacyLevel: the last level whose entries don't record their level
 const (
 	Users     = 2 // the meta group stores users
-	Libraries = 3 // the meta group stores libraries of functions
+	Libraries = 3 // the meta group stores function libraries
 )
 
 // Level 4, of release 0.2.0.
 const (
-	Terms            = 4 // an entry states its level and the other conditions of its commands
+	Terms            = 4 // an entry has a header with its level and the settings for its commands
 	Redis8           = 4 // the commands and types of Redis 8 and its modules, and its version number
-	ScriptConditions = 4 // a logged script carries script.Conditions, and a full node refuses single calls in it
-	PackedLogs       = 4 // the logs of members have packed segments
-	Parts            = 4 // a node runs the parts of a command that another node has divided
-	Door             = 4 // nodes without a secret prove keys in their handshake
+	ScriptConditions = 4 // a logged script carries script.Conditions; a full node rejects its individual calls
+	PackedLogs       = 4 // the members' logs have packed segments
+	Parts            = 4 // a node runs the parts of a command that another node has split across shards
+	Door             = 4 // nodes without a shared secret authenticate with keys in their handshake
 	Indexes          = 4 // the meta group stores search indexes
-	Traits           = 4 // the meta group stores the traits of the members and the number of databases
-	Branches         = 4 // a shard in memory can begin anew
-	DatabaseRules    = 4 // a user may be limited to some databases
+	Traits           = 4 // the meta group stores the members' traits and the number of databases
+	Branches         = 4 // an in-memory shard can start a new history
+	DatabaseRules    = 4 // a user can be restricted to certain databases
 
-	// MemoryReports change no entry's effect, so two nodes that know this level exchange them at any level.
+	// MemoryReports don't affect entries, so any two nodes that support this level exchange them, whatever the
+	// cluster's level.
 	MemoryReports = 4
 )
 
 // Level 5, of release 0.3.0.
 //
-//   - cache.loggedScanLevel, script.pagedLevel: the scans of a script follow COUNT, alike on all replicas
-//   - cache.originFormLevel: replicas refuse a value that an origin with write behind cannot store
+//   - cache.loggedScanLevel, script.pagedLevel: scans in a script honor COUNT, identically on all replicas
+//   - cache.originFormLevel: replicas reject a value that a write-behind origin cannot store
 //   - cache.signedZeroLevel: a sorted set can hold the score -0
-//   - script.behindLevel: a script cannot flush keys with write behind
+//   - script.behindLevel: a script cannot flush write-behind keys
 //   - script.countingLevel: PUBLISH in a script counts subscribers
-//   - script.liveLevel: the memory budget of a script does not count garbage
+//   - script.liveLevel: a script's memory budget doesn't count garbage
 const (
-	Pipelines = 5 // a node forwards pipelines as a whole, and their leader keeps the order of refused commands
-	Rewind    = 5 // an entry can set the clock of its log back
-	ClientIDs = 5 // the client ids of a replicated cluster are unique, so nodes look for clients at each other
-	Settings  = 5 // the meta group of a replicated cluster stores the settings that govern keys
+	Pipelines = 5 // pipelines are forwarded as a whole, and the leader keeps rejected commands in order
+	Rewind    = 5 // an entry can set its log's clock back
+	ClientIDs = 5 // client ids are unique in a replicated cluster, so nodes can look up each other's clients
+	Settings  = 5 // a replicated cluster's meta group stores the settings that govern keys
 
-	Splits          = 5 // logs have seals and children, and the topology has sparse numbers
-	ManyMembers     = 5 // a cluster or a group can have more than FewMembers, and pulses can be slow
-	Shedding        = 5 // a replica in memory drops its keys when it begins to receive a snapshot
-	OriginDeadlines = 5 // a loaded value can have a firm deadline, and EXPIRE reaches an origin with write behind
-	Ranking         = 5 // searches stem, rank, and run in rounds or in a transaction; indexes have places and aliases
+	Splits          = 5 // shards can split: logs have seals and children, and shard numbers are sparse
+	ManyMembers     = 5 // a cluster or group can have more than FewMembers, and pulses can be less frequent
+	Shedding        = 5 // an in-memory replica drops its keys when it starts receiving a snapshot
+	OriginDeadlines = 5 // a loaded value can have a firm deadline, and EXPIRE reaches a write-behind origin
+	// Ranking adds stemming and ranking to searches, and lets them run in rounds or in a transaction. Indexes have
+	// places and aliases.
+	Ranking = 5
 
-	RollCalls = 5 // one frame confirms the reads of many groups
-	Bundles   = 5 // one frame carries the entries and answers of many groups
+	RollCalls = 5 // one frame confirms the reads of many Raft groups
+	Bundles   = 5 // one frame carries the entries and responses of many Raft groups
 
-	// Duplex connections carry Raft frames in both directions. Two nodes that know this level use them at any level.
+	// Duplex connections carry Raft frames in both directions. Any two nodes that support this level use them, whatever
+	// the cluster's level.
 	Duplex = 5
 
-	// Hints change no entry's effect, so two nodes that know this level exchange them at any level.
+	// Hints don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's level.
 	Hints = 5
 
-	// Broadcast numbers and confirms published messages. Nodes use it as soon as all members know this level, but below
-	// it a replicated node still runs PUBLISH on each other node.
+	// Broadcast adds sequence numbers and acknowledgements to published messages. Nodes use it as soon as all members
+	// support this level, but until the cluster reaches it, a replicated node still runs PUBLISH on every other node.
 	Broadcast = 5
 )
 
 // Level 6, of release 0.4.0.
 //
-//   - cache.annexLevel: RENAME in a script counts limited work, from a sample of the value
-//   - cache.firmWritesLevel: a client's deadline is firm with write behind to a Redis, too
-//   - cache.formerTTLLevel: HSCAN in a script treats a hash whose field TTLs are gone as a plain one
-//   - cache.overwrittenLevel: a value stays that of its origin after GETEX, or a write that has not changed it
-//   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
-//   - script.followedLevel: a script cannot swap database 0 beside follow log or depends
-//   - script.instanceLevel: the top level of a library does not count in the budget of a function
-//   - script.patternsLevel: SORT in a script cannot name unloaded keys of origins with BY or GET
-//   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
+//   - cache.annexLevel: RENAME in a script only samples the value, and is charged a limited amount of work
+//   - cache.firmWritesLevel: a TTL set by a client is also firm if the write-behind origin is a Redis
+//   - cache.formerTTLLevel: HSCAN in a script treats a hash with no field TTLs left as a plain hash
+//   - cache.overwrittenLevel: a value still counts as loaded from its origin after GETEX, or after a write that didn't
+//     change it
+//   - script.distinctLevel: each script in an entry has its own random numbers and its own TIME
+//   - script.followedLevel: a script cannot swap database 0 while an origin uses follow log or depends
+//   - script.instanceLevel: a library's top-level code is not charged to a function's budget
+//   - script.patternsLevel: SORT's BY and GET patterns in a script cannot refer to origin keys that are not loaded
+//   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script only sample a large value
 const (
-	Timing = 6 // an entry states the TIME of its scripts, and whether it may run long
+	Timing = 6 // an entry records the TIME of its scripts, and whether it may run long
 
-	Texts = 6 // a log keeps the texts of scripts and libraries, and its entries name them by digest
+	Texts = 6 // a log caches the source of scripts and libraries, and its entries refer to them by digest
 
-	WholeScans = 6 // a logged script states whether its client expects all keys, and then cannot scan only some
+	WholeScans = 6 // a logged script records whether its client expects all keys; if so, partial scans fail
 
-	StoredCopies = 6 // each value that write behind has stored counts as loaded from its origin
+	StoredCopies = 6 // every value that write-behind has stored counts as loaded from its origin
 
-	BloomDefaults = 6 // an entry states the settings for new Bloom filters
+	BloomDefaults = 6 // an entry records the settings for new Bloom filters
 
 	Briefings = 6 // a logged script carries sections of INFO, and nodes ask each other for their channels
 
-	Restores = 6 // a text of the meta group keeps clients out while a new cluster restores its keys
+	Restores = 6 // a record in the meta group keeps clients out while a new cluster restores its keys
 
-	Cleanups = 6 // logs and snapshots state that a new leader has outdated the followed keys
+	Cleanups = 6 // logs and snapshots record that a new leader has marked the followed keys as stale
 
-	// Facets are FT.TAGVALS and FT.CONFIG. Two nodes that know this level share revised search rounds at any level.
+	// Facets adds FT.TAGVALS and FT.CONFIG. Any two nodes that support this level use the revised search rounds,
+	// whatever the cluster's level.
 	Facets = 6
 
-	// Barriers are ORIGIN SYNC. Two nodes that know this level hand over their followed keys at any level.
+	// Barriers adds ORIGIN SYNC. Any two nodes that support this level hand over their followed keys, whatever the
+	// cluster's level.
 	Barriers = 6
 )
 
 // Level 7, of release 0.5.0.
 //
-//   - script.portableLevel: math and struct in Lua return the same bits on all processors
-//   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
-//   - cache.dialectsLevel: RESTORE accepts the payloads of Dragonfly, KeyDB and Redis 8.10
+//   - script.portableLevel: Lua's math and struct libraries return the same bits on all processors
+//   - script.listenersLevel: PUBSUB, INFO and LASTSAVE don't fail in a script that discards their replies
+//   - cache.dialectsLevel: RESTORE accepts payloads from Dragonfly, KeyDB and Redis 8.10
 //   - search.temporaryLevel: an index can be TEMPORARY, and nodes ask each other when it expires
-//   - cache.editsLevel: the copy of a followed row stays one when a client changes it
-//   - cache.elementsLevel: a container cannot grow beyond four billion elements, nor a stream beyond a billion
-//     pending entries
-//   - cache.lexRangeLevel: a range of members with unequal scores does not depend on the leaves of its sorted set
+//   - cache.editsLevel: the cached copy of a followed row still counts as a copy after a client changes it
+//   - cache.elementsLevel: a container is limited to four billion elements, and a stream to a billion pending entries
+//   - cache.lexRangeLevel: a lexicographic range over members with unequal scores doesn't depend on the sorted set's
+//     internal layout
 const (
-	Rehearsals = 7 // an entry states which rows a SORT in a script or a transaction may take for absent
+	Rehearsals = 7 // an entry records which rows a SORT in a script or transaction may treat as absent
 
 	Anchors = 7 // a script without KEYS runs in the shard of the first key that it uses
 
-	Repairs = 7 // replicas compare their digests regularly, and one that differs from the majority is rebuilt
+	Repairs = 7 // replicas compare digests regularly, and one that differs from the majority is rebuilt
 
-	Bounds = 7 // an entry states how much one of its commands may add to the keyspace
+	Bounds = 7 // an entry records how much memory one of its commands may add to the keyspace
 
-	Listeners = 7 // a logged script counts the subscribers of any number of channels
+	Listeners = 7 // a logged script can count the subscribers of any number of channels
 
-	// Lookups are the results of the queries of depends. Two nodes that know this level share them at any level.
+	// Lookups are the results of depends queries. Any two nodes that support this level share them, whatever the
+	// cluster's level.
 	Lookups = 7
 
-	Stamps = 7 // a leader tells another node whether keys have changed since it has read them
+	Stamps = 7 // a leader tells another node whether keys have changed since that node read them
 
-	Durations = 7 // a TTL does not lose the time of a slow command before it
+	Durations = 7 // a TTL is not shortened by the time that a slow command before it takes
 
-	// Stated levels are in the superblock and the snapshots. Older releases ignore them, so any log has them.
+	// Stated records the level in the superblock and in snapshots. Older releases ignore it there, so it is written at
+	// any level.
 	Stated = 7
 )
 
 // Level 8, of release 0.6.0.
 //
-//   - cache.budgetLevel: all commands of an entry, their working memory and the values in Lua count towards its bound
-//   - cache.messagesLevel: all replicas note the messages of scripts, so that these keep the order of the log
+//   - cache.budgetLevel: all commands in an entry, their working memory and Lua values count toward its bound
+//   - cache.messagesLevel: all replicas record the messages that scripts publish, so that they are delivered in log
+//     order
 const (
-	// Messages of transactions are in their entries. Frames between nodes state the place of a message in its log, and
-	// a snapshot states that of the last one.
+	// Messages puts a transaction's Pub/Sub messages into its entry. Frames between nodes record each message's
+	// position in its log, and a snapshot records the position of the last message.
 	Messages = 8
 
-	Budget = 8 // an entry states one bound for all its writes
+	Budget = 8 // an entry records one memory bound for all of its writes
 
-	// Histories are the terms of a group's earlier entries, in the records of its snapshots. Older releases ignore them
-	// in messages, so nodes send them at any level.
+	// Histories adds the terms of a group's earlier entries to its snapshot records. Older releases ignore histories in
+	// messages, so nodes send them at any level.
 	Histories = 8
 
-	// ComparedSettings change no entry's effect, so two nodes that know this level exchange them at any level.
+	// ComparedSettings don't affect entries, so any two nodes that support this level exchange them, whatever the
+	// cluster's level.
 	ComparedSettings = 8
 )
 
@@ -168,50 +180,55 @@ const (
 //
 //   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
 const (
-	NetGrowth = 9 // the bound 1 of an entry refuses the scripts of producers before they write, and ends no other
+	NetGrowth = 9 // a bound of 1 rejects producer scripts before they write, and aborts no other script
 
-	FollowerLeases = 9 // followers ask for leases, and an entry states whether its scripts use only named keys
+	FollowerLeases = 9 // followers request leases; an entry records whether its scripts only use declared keys
 )
 
 // Level 10, of release 0.8.0.
 //
-//   - script.sweepLevel: a part of a sweep scans its shard, and reports what it has done
-//   - script.taggedSortLevel: SORT in a script of a sharded cluster can have patterns in the slot of its key
-//   - cache.admittedLevel: the budget refuses no script, and leaves a tiny room to those of an overdrawn entry
+//   - script.sweepLevel: each part of a sweep scans its own shard, and reports what it did
+//   - script.taggedSortLevel: SORT in a script on a sharded cluster can use patterns that stay in its key's slot
+//   - cache.admittedLevel: the budget never rejects a script, and leaves a little room for the scripts of an entry that
+//     has exceeded its bound
 const (
-	AdmittedScripts = 10 // the bound 1 of an entry only makes the room of its scripts small
+	AdmittedScripts = 10 // a bound of 1 only limits an entry's scripts to a small amount of memory
 
 	Sweeps = 10 // a script without KEYS that scans and deletes runs once in each shard
 
-	TaggedSorts = 10 // a sharded cluster allows patterns of SORT in the slot of its key
+	TaggedSorts = 10 // a sharded cluster allows SORT patterns that stay in the sorted key's slot
 
-	CompressedSnapshots = 10 // snapshots hold compressed values as memory does, and have no state hash
+	CompressedSnapshots = 10 // snapshots keep compressed values in their in-memory form, and have no state hash
 
-	Spread = 10 // the meta group stores spread-keys, and the keys that this list omits have slot 0
+	Spread = 10 // the meta group stores spread-keys, and keys that are not on that list are in slot 0
 )
 
 // Level 11, of release 0.9.0.
 //
-//   - script.singleSweepLevel: the anchors of a sweep that runs once allow the scans of one shard
-//   - streamcmd.exactRadixLevel: radix-tree-nodes of XINFO STREAM is also exact beyond 10,000 nodes
+//   - script.singleSweepLevel: the anchors of a sweep that runs once allow scanning one shard
+//   - streamcmd.exactRadixLevel: radix-tree-nodes of XINFO STREAM is exact even beyond 10,000 nodes
 //   - cache.editedStringLevel: snapshots hold a compressed string with its list of edits
 const (
-	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards
+	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are split across the shards
 
-	Pasts = 11 // the messages of writes name those that they follow, and nodes wait for their replicas to bring them
+	// Pasts makes the messages of writes list their causal dependencies. Nodes wait for their replicas to deliver those
+	Pasts = 11
 
-	// HomeEvents change no entry's effect, so two nodes that know this level exchange them at any level.
+	// HomeEvents don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's
+	// level.
 	HomeEvents = 11
 
-	ChainedTxns = 11 // a forwarded pipeline may have transactions
+	ChainedTxns = 11 // a forwarded pipeline may contain transactions
 
-	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag
+	BracedBatches = 11 // a transaction split across shards may use keys with a listed prefix, whatever their hash tag
 )
 
 // Level 12, of release 0.10.0.
 //
-//   - cache.realWorkLevel: a command in a script counts the work that it does, and not its worst case
-//   - script.discountLevel: the budget of a script pays for a third of the work of most commands
+//   - cache.realWorkLevel: a command in a script is charged for the work that it really does, not for its worst case
+//   - script.discountLevel: a script's budget is charged only a third of the work of most commands
 const (
-	SharedEvents = 12 // the meta group of a cluster that began sharded, and has a home, stores notify-keyspace-events
+	// SharedEvents stores notify-keyspace-events in the meta group of a cluster that was created sharded and has a home
+	// shard.
+	SharedEvents = 12
 )

@@ -1,18 +1,19 @@
-// Package downgrade keeps this release from using data of a level that only a newer release knows. Such data is not
-// damaged, so it must not be repaired, skipped or served in part: the server ends with an [Error].
+// Package downgrade stops this release from using data written at a feature level that only a newer release supports.
+// Such data is not damaged, so it must not be repaired, skipped or partly served. Instead, the server exits with an
+// [Error].
 //
 // There are two checks:
 //
-//   - The superblock of a log states the highest level that its node has met. A start, --check and --recover read it
-//     before they change a file.
-//   - Entries, snapshots and topologies state their own level, and a [Guard] sees it before they are applied. That
-//     covers a node that was down while its cluster's level rose, and a log whose superblock is lost.
+//   - A log's superblock records the highest level that its node has seen. Startup, --check and --recover read it
+//     before they change any file.
+//   - Entries, snapshots and topologies record their own level, which a [Guard] checks before they are applied. This
+//     covers a node that was down while the cluster's level was raised, and a log that has lost its superblock.
 //
-// So each later release must keep these four numbers in their places.
+// Every future release must therefore keep these four level numbers where they are.
 //
 // # Design
 //
-// The superblock of a member does not state the level of its release, because a node may be rolled back until the level
-// of its cluster rises. The Guard alone would not do: a start writes to the log, and reads other files, before it
-// applies anything.
+// A member's superblock does not record the level of its release, because a node can be rolled back until the cluster's
+// level is raised. The Guard alone would not be enough, because startup writes to the log and reads other files before
+// it applies anything.
 package downgrade

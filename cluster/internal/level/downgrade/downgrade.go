@@ -7,7 +7,7 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Error refuses data of a level above level.Newest.
+// Error reports data with a level above level.Newest.
 type Error struct{ Level int }
 
 func (e Error) Error() string {
@@ -16,7 +16,7 @@ func (e Error) Error() string {
 		e.Level, level.Newest)
 }
 
-// Check returns an Error if this release does not know a level.
+// Check returns an Error if this release does not support the stated level.
 func Check(stated int) error {
 	if stated > level.Newest {
 		return Error{stated}
@@ -24,17 +24,17 @@ func Check(stated int) error {
 	return nil
 }
 
-// Guard watches the levels of all that a server applies. Any goroutine may call its methods.
+// Guard checks the level of everything that a server applies. It is safe for concurrent use.
 type Guard struct {
-	Known int         // above level.Newest, a simulated server plays a newer release
-	Stop  func(error) // ends the server
+	Known int         // set above level.Newest to make a simulated server act as a newer release
+	Stop  func(error) // stops the server
 
 	highest atomic.Int64
 }
 
-// Admits reports whether data of a level may be applied. If not, it has called Stop, and the caller must leave the
-// work unfinished: an error would make the replica take its files for damaged. A replica takes no snapshot and
-// applies nothing else while it waits.
+// Admits reports whether data of the stated level may be applied. If not, it has called Stop, and the caller must leave
+// the work unfinished instead of returning an error, which would make the replica treat its files as damaged. While the
+// work is unfinished, the replica takes no snapshot and applies nothing else.
 func (g *Guard) Admits(stated int) bool {
 	for before := g.highest.Load(); before < int64(stated); before = g.highest.Load() {
 		g.highest.CompareAndSwap(before, int64(stated))
@@ -46,8 +46,9 @@ func (g *Guard) Admits(stated int) bool {
 	return true
 }
 
-// Highest returns the level for the superblock. Refused data counts, so the next start ends before it opens the log.
+// Highest returns the level to record in the superblock. It includes rejected data, so that the next startup fails
+// before it opens the log.
 func (g *Guard) Highest() int { return max(int(g.highest.Load()), level.Stated) }
 
-// Reset forgets all levels. A node that begins a new log may join a cluster of a lower level.
+// Reset forgets all levels seen so far, because a node that starts a new log may join a cluster at a lower level.
 func (g *Guard) Reset() { g.highest.Store(0) }
