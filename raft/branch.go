@@ -2,20 +2,22 @@ package raft
 
 import "slices"
 
-// A volatile group that has lost a majority of its replicas can never continue. The caller then begins another history of the group, a
-// branch, which has nothing of the earlier one. It must see to it that all replicas have left the earlier branch before that.
+// A volatile group that has lost a majority of its replicas can never make progress again. The caller then starts a new
+// history for the group, called a branch, which shares nothing with the previous one. The caller must first make sure
+// that all replicas have left the previous branch.
 
-// branchTerms is the number of terms for each value of Fence.Branch. Each branch begins with a higher term than all before have reached, so
-// the caller can compare terms without knowing their branches.
+// branchTerms is the number of terms reserved for each value of Fence.Branch. Each branch starts at a higher term than
+// any earlier branch has reached, so the caller can compare terms without knowing their branches.
 const branchTerms = 1 << 27
 
-// BranchOf returns the branch to which a term of a volatile group belongs.
+// BranchOf returns the branch that a volatile group's term belongs to.
 func BranchOf(t Term) uint32 { return uint32(t / branchTerms) }
 
-// Restart moves a volatile place to a later branch, and drops the replica that is there. For the present branch or an earlier one it does nothing.
+// Restart moves a volatile Machine to a later branch, and drops its replica. It does nothing for the current branch or
+// an earlier one.
 type Restart struct {
 	Branch   uint32
-	Founders []NodeID // the first voters, in the same order on all nodes; the place gets a replica if its node is among them
+	Founders []NodeID // the initial voters, in the same order on all nodes; only these nodes get a replica
 }
 
 func (m *Machine) restart(r *Restart) {
@@ -33,18 +35,18 @@ func (m *Machine) restart(r *Restart) {
 	}
 }
 
-// Standing has the facts about a replica from which Survives judges its group. It is zero except for Branch if the place has no replica,
-// or a halted one.
+// Standing holds the facts about one replica that Survives needs. If the Machine has no replica, or a halted one, only
+// Branch is set.
 type Standing struct {
 	Branch    uint32
 	Self      ReplicaID
 	Campaigns bool // it may ask for votes
-	LastTerm  Term // of its log
+	LastTerm  Term // the term of its last log entry
 	Last      Index
-	Voters    []ReplicaID // in its configuration
+	Voters    []ReplicaID // the voters in its configuration
 }
 
-// Standing returns the present standing of the replica.
+// Standing returns the replica's current standing.
 func (m *Machine) Standing() Standing {
 	s := Standing{Branch: m.fence.Branch}
 	if m.role == Vacant || m.role == Halted {
@@ -61,8 +63,8 @@ func (m *Machine) Standing() Standing {
 	return s
 }
 
-// Survives reports whether a group can have a leader, if these are all its replicas in one branch at one moment: one of them can get the
-// votes of a majority of its configuration.
+// Survives reports whether a group can still elect a leader, that is, whether one of its replicas can win a majority of
+// the voters in its configuration. all must describe every replica in one branch at a single moment.
 func Survives(all []Standing) bool {
 	return slices.ContainsFunc(all, func(candidate Standing) bool {
 		votes := 0

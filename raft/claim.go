@@ -1,13 +1,13 @@
 package raft
 
-// A read needs the word of a majority that no later term has begun. A round of heartbeats gets it with a Step on each
-// replica. But to give that word changes nothing, so a caller may also collect it for many groups at once:
+// A read needs a quorum to confirm that no later term has started. A round of heartbeats does that with one Step on
+// each replica. But confirming changes no state, so the caller can also collect confirmations for many groups at once:
 //
-//  1. After the read has arrived, the leader makes a Claim and notes its commit index.
-//  2. The witness that the claim names Confirms it.
-//  3. The leader answers the read when it has applied that index, if it still makes the same claim.
+//  1. After the read has arrived, the leader makes a Claim and records its commit index.
+//  2. The witness named in the claim Confirms it.
+//  3. The leader answers the read once it has applied that index, provided that it still makes the same claim.
 //
-// This renews no lease and delays no election. If any part fails, the caller passes the read to Step.
+// This doesn't renew any lease or delay any election. If any step fails, the caller passes the read to Step.
 
 // Claim states that a replica leads its group.
 type Claim struct {
@@ -15,12 +15,12 @@ type Claim struct {
 	Branch          uint32
 	Term            Term
 	Leader, Witness ReplicaID
-	Life            uint64 // of the witness
-	Version         Index  // of the configuration in which the two are a majority
+	Life            uint64 // the witness's incarnation
+	Version         Index  // the configuration in which leader and witness form a quorum
 }
 
-// Claim returns the claim of a leader that is a majority together with one other voter, and the node of that voter.
-// Otherwise, after a seal, and while the members or the leader change, ok is false.
+// Claim returns this leader's claim and the witness's node, if the leader and one other voter form a quorum. ok is
+// false if they don't, after a seal, and during a membership change or leadership transfer.
 func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
 	if !m.needsOneWitness() {
 		return c, node, false
@@ -34,14 +34,15 @@ func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
 	return c, node, false
 }
 
-// needsOneWitness reports whether this replica leads, and the word of one other voter confirms its commit index.
+// needsOneWitness reports whether this replica is the leader, and one other voter is enough to confirm its commit
+// index.
 func (m *Machine) needsOneWitness() bool {
 	config := m.config()
 	calm := m.settled() && config.Version <= m.commit && !m.transfer.active && !m.snap.stateless()
 	return calm && !config.Sealed && config.voters()/2 == 1 && config.voter(m.self)
 }
 
-// Confirms reports whether this replica is the witness of a claim, and follows its leader.
+// Confirms reports whether this replica is the claim's witness, and follows the claim's leader.
 func (m *Machine) Confirms(c Claim) bool {
 	own := Claim{m.fence.Group, m.fence.Branch, m.term, m.leader, m.self, m.life, m.config().Version}
 	return c == own && m.role == Follower && m.doubt.Kind == NoDoubt

@@ -1,20 +1,21 @@
 package raft
 
-// Equal logs should give equal states, but a bug or a fault of the memory can break that. So replicas compare digests:
+// Identical logs should produce identical states, but a bug or a memory error can break that. So replicas compare
+// digests:
 //
-//	InCompare     the leader chooses the end of its log, beyond which no replica has applied anything
-//	MsgCompare    each replica orders a digest of its state at that entry; the leader repeats the question
-//	MsgDigest     the replica is at work, abstains, or has the digest
-//	MsgVerdict    the leader names the digest of the majority, and a replica with another one is odd: see rebuild.go
+//	InCompare     the leader picks the end of its log, because no replica has applied anything beyond it
+//	MsgCompare    each replica requests a digest of its state at that entry; the leader keeps asking
+//	MsgDigest     the replica is still working, abstains, or has the digest
+//	MsgVerdict    the leader announces the majority's digest; a replica with a different one is "odd": see rebuild.go
 //
-// A comparison writes nothing. If a message is lost or the leader changes, the next one makes up for it.
+// A comparison writes nothing. If a message is lost or the leader changes, the next comparison makes up for it.
 
 const (
-	askAgainAfter = 1000 * Millisecond // between two questions to a replica whose digest is missing
-	abstainsAfter = 5000 * Millisecond // without a sign that a replica works on its digest
+	askAgainAfter = 1000 * Millisecond // retry interval for a replica whose digest is missing
+	abstainsAfter = 5000 * Millisecond // a replica abstains after this long without a sign of progress
 )
 
-// stage is the progress of a replica in a comparison.
+// stage is a replica's progress in a comparison.
 type stage uint8
 
 const (
@@ -23,17 +24,17 @@ const (
 	digested
 )
 
-// testimony is the part of one replica in a comparison.
+// testimony is one replica's contribution to a comparison.
 type testimony struct {
 	stage  stage
 	digest uint64
-	until  Time // on the leader: a peer that is still digesting abstains then
+	until  Time // on the leader: the deadline after which a peer that is still digesting abstains
 }
 
 // comparison is the latest comparison that a replica has heard of.
 type comparison struct {
 	term   Term
-	number Round // in the term
+	number Round // counts the comparisons within the term
 	index  Index
 	own    testimony
 	order  uint64 // the number of the last SnapDigest
@@ -41,7 +42,7 @@ type comparison struct {
 	disputed bool // see View.Disputed
 }
 
-// beginComparison asks all members for their digests, unless a comparison is under way.
+// beginComparison asks all members for their digests, unless a comparison is already in progress.
 func (m *Machine) beginComparison() {
 	if !m.settled() || m.lead.compareAt != 0 || m.config().Sealed {
 		return
@@ -62,7 +63,7 @@ func (m *Machine) beginComparison() {
 	m.askDigests()
 }
 
-// joinComparison orders the digest for a new comparison, if this replica can give one.
+// joinComparison requests the local digest for a new comparison, if this replica can provide one.
 func (m *Machine) joinComparison(number Round, index Index, sameRelease bool) {
 	c := &m.comparison
 	c.term, c.number, c.index, c.own = m.term, number, index, testimony{}
@@ -90,7 +91,7 @@ func (m *Machine) askDigests() {
 	m.concludeComparison()
 }
 
-// dispatchComparison handles the messages of a comparison, which ends with its term.
+// dispatchComparison handles comparison messages. A comparison is abandoned when its term ends.
 func (m *Machine) dispatchComparison(msg *Message) {
 	switch {
 	case msg.Term != m.term:
@@ -109,12 +110,13 @@ func (m *Machine) onCompare(msg *Message) {
 	if c.term != m.term || msg.Round > c.number {
 		m.joinComparison(msg.Round, msg.Prev, msg.Asked == m.cfg.Release)
 	}
-	if c.own.stage != digesting || m.applied >= c.index { // the leader must not wait for ever for a replica that lags
+	// A lagging replica stays silent, so that the leader doesn't wait for it forever.
+	if c.own.stage != digesting || m.applied >= c.index {
 		m.testify()
 	}
 }
 
-// onDigested takes the result of a SnapDigest.
+// onDigested handles the result of a SnapDigest.
 func (m *Machine) onDigested(ref *SnapRef) {
 	c := &m.comparison
 	if c.own.stage != digesting || ref.Sum != c.order || c.term != m.term {
@@ -128,7 +130,7 @@ func (m *Machine) onDigested(ref *SnapRef) {
 	m.concludeComparison()
 }
 
-// testify tells the leader how far a follower has come.
+// testify reports a follower's progress to the leader.
 func (m *Machine) testify() {
 	c := &m.comparison
 	msg := Message{Kind: MsgDigest, Round: c.number, Unsure: c.own.stage == digesting}
@@ -152,7 +154,7 @@ func (m *Machine) onDigest(msg *Message) {
 	m.concludeComparison()
 }
 
-// concludeComparison sends the verdict once the leader waits for no further digest.
+// concludeComparison sends the verdict once the leader is not waiting for any more digests.
 func (m *Machine) concludeComparison() {
 	c := &m.comparison
 	if m.lead.compareAt == 0 || c.own.stage == digesting {
@@ -172,7 +174,7 @@ func (m *Machine) concludeComparison() {
 	m.accept(&verdict)
 }
 
-// verdict counts the digests.
+// verdict tallies the digests, and returns the MsgVerdict.
 func (m *Machine) verdict() Message {
 	c := &m.comparison
 	msg, first := Message{Kind: MsgVerdict, Round: c.number}, testimony{}
@@ -191,8 +193,8 @@ func (m *Machine) verdict() Message {
 	return msg
 }
 
-// wins reports whether most members have a digest, and most voters. So of two replicas neither overwrites the other,
-// and the replicas that stay in service can elect one of them.
+// wins reports whether both a majority of the members and a majority of the voters have t's digest. So in a group of
+// two, neither replica overwrites the other, and the replicas that stay in service can always elect a leader.
 func (m *Machine) wins(t testimony) bool {
 	config, members, voters := m.config(), 0, 0
 	for _, v := range config.Members {
@@ -214,8 +216,8 @@ func (m *Machine) testimonyOf(member ReplicaID) testimony {
 	return m.peer(member).testimony
 }
 
-// onVerdict accepts only the verdict of the latest comparison. After an earlier one, this replica may have become part
-// of a majority against another replica.
+// onVerdict only accepts the verdict of the latest comparison. Since an earlier one, this replica may have become part
+// of a majority that outvoted another replica.
 func (m *Machine) onVerdict(msg *Message) {
 	c := &m.comparison
 	if c.term == m.term && msg.Round == c.number {
@@ -227,7 +229,7 @@ func (m *Machine) accept(verdict *Message) {
 	c := &m.comparison
 	c.disputed = verdict.Unsure
 	outvoted := c.own.stage == digested && verdict.Cut.Index == c.index && verdict.Cut.State != c.own.digest
-	if outvoted && !m.config().Sealed { // the children of a sealed group compare their own states
+	if outvoted && !m.config().Sealed { // a sealed group's children compare their own states
 		m.becomeOdd()
 	}
 	c.own = testimony{}

@@ -1,70 +1,72 @@
 package raft
 
-// If the disks of a majority are set back to an earlier state, these replicas elect a leader and continue without the
-// later entries. A replica that still has them looks as if it lagged or were damaged, and the group replaces it. With
-// Options.Guards, this file keeps it from destroying the only copy. The package documentation has the rule, and lists
-// the paths that lead here.
+// If a majority of the disks are rolled back to an earlier state, their replicas elect a leader and continue without
+// the later entries. A replica that still has those entries looks lagging or damaged, so the group replaces it. With
+// Options.Guards, this file stops that replica from destroying the only copy. The package documentation states the
+// rule, and lists the paths that lead here.
 
 const (
-	// A failed SnapAside is repeated after retryAside, or after retryFactor times as long as it has taken.
+	// A failed SnapAside is retried after retryAside, or after retryFactor times its duration if that is longer.
 	retryAside  = 1000 * Millisecond
 	retryFactor = 20
 
-	// saveCommitAfter is the time without a Save after which a higher commit index gets one of its own.
+	// saveCommitAfter is how long a replica must go without a Save before it saves just for a higher commit index.
 	saveCommitAfter = 250 * Millisecond
 
-	// setAsideCause is Doubt.Cause if the state was set aside before the replica halted. It is stored.
+	// setAsideCause is the Doubt.Cause of a replica that set its state aside before halting. It is stored on disk.
 	setAsideCause = "the group may lack entries of this replica, whose state is set aside"
 
-	// unsyncedCause is Doubt.Cause after a halt with Unsynced. Doubt.From is then Boot.Synced. It is stored.
+	// unsyncedCause is the Doubt.Cause after a halt with Unsynced. Doubt.From is then Boot.Synced. It is stored on
+	// disk.
 	unsyncedCause = "the group has lost the last entries before a power cut"
 )
 
-// custody is the progress of a replica that must not simply delete its state.
+// custody tracks a replica that must save its state before it may delete it.
 type custody struct {
 	bootedHalted bool
 
-	// unsynced has the committed entries that the group may have lost in the power cut before this start.
+	// unsynced is the range of committed entries that the group may have lost in a power failure before this startup.
 	unsynced Span
 
-	// halt is the reason for which the replica halts once its state is set aside; Kind 0: there is none. Until then it
-	// follows no leader and shows as Halted, but its disk is unchanged, so a restart finds the same reason again.
+	// halt is the reason why the replica will halt once its state has been set aside, or has Kind 0 if there is none.
+	// Until then, the replica follows no leader and reports itself as Halted. Its disk is unchanged, so it will find
+	// the same reason again after a restart.
 	halt Evidence
 
-	ordered   bool // a SnapAside is under way
+	ordered   bool // a SnapAside is in progress
 	orderedAt Time
 	retryAt   Time
 	failed    bool // the state cannot be set aside
 }
 
-// halting reports whether the replica waits to halt: see custody.halt.
+// halting reports whether the replica is waiting to halt; see custody.halt.
 func (m *Machine) halting() bool { return m.custody.halt.Kind != 0 }
 
-// SetOldPeers sets whether other members may run a release before 0.6.0, which cannot be asked for its history.
+// SetOldPeers sets whether other members may be running a release before 0.6.0, which cannot report its history.
 func (m *Machine) SetOldPeers(may bool) { m.oldPeers = may }
 
-// mayDelete is the rule. It reports whether the log and the state may be deleted, as a message demands. If not, it
-// takes the next step towards that, and the sender repeats its demand.
+// mayDelete implements the rule. It reports whether the log and the state may be deleted, as msg demands. If not, it
+// takes the next step toward allowing that, and relies on the sender to repeat its demand.
 func (m *Machine) mayDelete(msg *Message) bool {
 	switch {
 	case !m.cfg.Guards || m.self == 0:
 		return true
-	case m.doubt.Cause == setAsideCause: // a halted replica gets no more entries, so the file has them all
+	case m.doubt.Cause == setAsideCause: // a halted replica gets no more entries, so the file is complete
 		return true
 	case m.halting(): // until the file is complete, the state is the only copy
 		m.measureLoss(msg)
 		return false
 	}
-	own := m.beforeSeal(m.commit)       // the children do not have the noops after a seal
-	if m.doubt.Cause == unsyncedCause { // the fsync policy has excused the later entries, but not these
+	own := m.beforeSeal(m.commit)       // the children don't have the no-ops after a seal
+	if m.doubt.Cause == unsyncedCause { // the fsync policy only excuses losing entries after doubt.From
 		own = min(own, m.doubt.From)
 	}
 	switch m.compareHistory(msg, own) {
-	case undecided: // no timeout ends this, because lost answers would then destroy the only copy
+	case undecided: // there is no timeout, or lost responses could destroy the only copy
 		m.askHistory(msg)
 		return false
 	case contradicted:
-		m.custody.failed = m.role == Halted // its state may be damaged, or was never loaded, so its files must stay
+		m.custody.failed = m.role == Halted // its state may be damaged or was never loaded, so keep its files
 		m.halt(Evidence{Kind: CommittedLost, Index: m.commit, Term: m.term, Peer: msg.From})
 		m.measureLoss(msg)
 		return false
@@ -72,15 +74,16 @@ func (m *Machine) mayDelete(msg *Message) bool {
 	return true
 }
 
-// mayExcuse reports whether the loss for which the replica waits to halt may be one that the fsync policy allows. A
-// commit since the start shows that the group still had all entries after the power cut.
+// mayExcuse reports whether the loss that the replica is waiting to halt for may be one that the fsync policy allows.
+// It cannot be if anything was committed since startup, which shows that the group still had all entries after the
+// power failure.
 func (m *Machine) mayExcuse() bool {
 	c := &m.custody
 	return c.halt.Kind == CommittedLost && c.halt.Index > c.unsynced.From && m.commit == c.unsynced.To
 }
 
-// measureLoss finds out whether the group lacks more than the last entries before a power cut. The contradiction
-// itself does not show that, because the logs may part at any earlier entry.
+// measureLoss finds out whether the group has lost more than the last entries before a power failure. The contradiction
+// alone doesn't show that, because the logs may diverge at any earlier entry.
 func (m *Machine) measureLoss(msg *Message) {
 	if !m.mayExcuse() {
 		return
@@ -88,15 +91,15 @@ func (m *Machine) measureLoss(msg *Message) {
 	switch c := &m.custody; m.compareHistory(msg, c.unsynced.From) {
 	case undecided:
 		m.askHistory(msg)
-	case contradicted: // a disk was set back, so advanceHalt sets the state aside
+	case contradicted: // a disk was rolled back, so advanceHalt will set the state aside
 		c.unsynced = Span{}
-	case compatible: // the state has the effects of the lost entries, so the replica must still be replaced
+	case compatible: // the state reflects the lost entries, so the replica must still be replaced
 		m.haltNow(Evidence{Kind: Unsynced, Index: c.unsynced.From, Term: m.term, Peer: msg.From}, unsyncedCause)
 	}
 }
 
-// receiveWhileHalting passes on the messages that speak for the group. Any other sender may be a survivor like this
-// replica, whose history has the entries that the group lacks.
+// receiveWhileHalting only handles messages that speak for the group: the leader's, and MsgGone. Any other sender may
+// be a survivor like this replica, whose history includes the entries that the group has lost.
 func (m *Machine) receiveWhileHalting(msg *Message) {
 	ofLeader := (msg.Kind == MsgHeartbeat || msg.Kind == MsgAppend) && msg.Term >= m.term
 	if msg.Fence == m.fence && (ofLeader || msg.Kind == MsgGone) {
@@ -104,15 +107,15 @@ func (m *Machine) receiveWhileHalting(msg *Message) {
 	}
 }
 
-// askHistory asks the sender of a demand for its history. The sender may be a replica of a descendant, whose history
-// continues that of this group.
+// askHistory asks the sender of a demand for its history. The sender may belong to a descendant group, whose history
+// continues this group's.
 func (m *Machine) askHistory(demand *Message) {
-	if demand.Kind == 0 || len(demand.Runs) > 0 { // there is no sender, or it would only repeat this history
+	if demand.Kind == 0 || len(demand.Runs) > 0 { // there is no sender, or it has already sent its history
 		return
 	}
 	question := Message{Kind: MsgProbe}
-	// The answer says that its subject was removed. That is wrong of a replica that has only been contradicted, and of a
-	// child, which has the ids of its parent.
+	// The response will say that its subject was removed. That would be wrong for a replica that has only been
+	// contradicted, and for a child group, which uses its parent's replica ids.
 	if demand.Fence == m.fence && !m.halting() {
 		question.Subject = m.self
 	}
@@ -120,7 +123,7 @@ func (m *Machine) askHistory(demand *Message) {
 	m.out.Send[len(m.out.Send)-1].Message.Fence = demand.Fence
 }
 
-// sendGone tells the sender of a message that a replica was removed, and adds the history with which it can check that.
+// sendGone tells a message's sender that replica subject was removed, and includes the history needed to check that.
 func (m *Machine) sendGone(to *Message, subject ReplicaID) {
 	gone := Message{Kind: MsgGone, Subject: subject, Runs: m.History()}
 	if gone.Runs != nil {
@@ -129,9 +132,10 @@ func (m *Machine) sendGone(to *Message, subject ReplicaID) {
 	m.reply(to, &gone, 0)
 }
 
-// postponesHalt reports whether the replica must not halt yet, because the log forgets the entries of a halted one. It
-// then begins to set the state aside. A replica that has lost entries itself has nothing that the others lack. One with
-// a committed seal has passed its state on to its children, which need its files, and face the same rule.
+// postponesHalt reports whether the replica must not halt yet, because the log forgets a halted replica's entries. If
+// so, it starts setting the state aside, with two exceptions. A replica that has lost entries itself has nothing that
+// the others are missing, so it halts at once. A replica with a committed seal has passed its state on to its children,
+// which need its files and are subject to the same rule, so it does neither.
 func (m *Machine) postponesHalt(e Evidence) bool {
 	if !m.cfg.Guards || e.Kind == Damaged || e.Kind == Forgotten || m.log.last == 0 {
 		return false
@@ -145,8 +149,8 @@ func (m *Machine) postponesHalt(e Evidence) bool {
 	return true
 }
 
-// lastToApply returns the last entry that the state should have. That of a contradicted replica serves nobody any more,
-// so it gets all entries: a replica learns of a commit only after the client.
+// lastToApply returns the last entry that should be applied to the state. A contradicted replica no longer serves
+// anyone, so it applies its whole log, because a client may have seen a commit that the replica never learned of.
 func (m *Machine) lastToApply() Index {
 	if m.halting() && !m.mayExcuse() {
 		return m.log.last
@@ -154,7 +158,7 @@ func (m *Machine) lastToApply() Index {
 	return m.commit
 }
 
-// advanceHalt orders the file of a replica that waits to halt.
+// advanceHalt requests the set-aside file for a replica that is waiting to halt.
 func (m *Machine) advanceHalt() {
 	c := &m.custody
 	switch {
@@ -162,7 +166,7 @@ func (m *Machine) advanceHalt() {
 		return
 	case c.ordered || m.now < c.retryAt: // each attempt reads the whole state
 		return
-	case m.snap.stateless() || m.handed < m.lastToApply(): // the file would lack writes that a client may have seen
+	case m.snap.stateless() || m.handed < m.lastToApply(): // the file would omit writes that a client may have seen
 		return
 	}
 	c.ordered, c.orderedAt = true, m.now
@@ -170,22 +174,22 @@ func (m *Machine) advanceHalt() {
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapAside, Ref: SnapRef{Index: m.handed, Term: term}})
 }
 
-// onSetAside takes the result of a SnapAside.
+// onSetAside handles the result of a SnapAside.
 func (m *Machine) onSetAside(index Index) {
 	c := &m.custody
 	if !c.ordered {
 		return
 	}
 	c.ordered, c.failed = false, index == 0
-	if c.failed { // a halt would make the log forget the entries, and no file has them
+	if c.failed { // halting would make the log forget entries that are in no file
 		c.retryAt = m.now + max(retryAside, retryFactor*(m.now-c.orderedAt))
 		return
 	}
 	m.haltNow(c.halt, setAsideCause)
 }
 
-// saveCommit stores the commit index of a replica that has become idle. After a restart, the last entries would
-// otherwise look uncommitted, however old they are, and any leader could overwrite them.
+// saveCommit stores the commit index of a replica that has become idle. Otherwise its last entries would look
+// uncommitted after a restart, however old they are, and any leader could overwrite them.
 func (m *Machine) saveCommit() {
 	d := &m.disk
 	if m.cfg.Guards && m.commit > d.commit && d.seq == d.saved && m.now >= d.waiting+saveCommitAfter &&

@@ -1,17 +1,17 @@
 package raft
 
-// Without Options.Release, each acknowledgement has the state hash of its sender's newest snapshot. If two snapshots
-// of one index differ, both replicas halt, because either may be the wrong one.
+// Without Options.Release, every acknowledgement carries the state hash of its sender's newest snapshot. If two
+// snapshots at the same index differ, both replicas halt, because either one may be wrong.
 
-// noteCut remembers the state hash of the newest snapshot, if it is to be compared.
+// noteCut remembers the newest snapshot's state hash, if hashes are being compared.
 func (m *Machine) noteCut(ref *SnapRef) {
 	if m.cfg.Release == 0 {
 		m.snap.cut = Cut{ref.Index, ref.State}
 	}
 }
 
-// compareCut halts the replica if a peer's state at the same index has another hash. It tells the peer, unless the peer
-// has found the difference.
+// compareCut halts the replica if a peer's state has a different hash at the same index. It notifies the peer, unless
+// the peer found the difference first.
 func (m *Machine) compareCut(msg *Message) {
 	ours := m.snap.cut
 	if ours.Index == 0 || msg.Cut.Index != ours.Index || msg.Cut.State == ours.State {

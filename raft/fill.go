@@ -1,10 +1,11 @@
 package raft
 
-// fillPause is the time without progress after which a peer no longer counts as being filled.
+// fillPause is how long a peer may go without progress before it no longer counts as catching up.
 const fillPause = 30_000 * Millisecond
 
-// Fills reports whether this leader sends a peer its snapshot file, or the entries after it. A newer snapshot replaces
-// both, so that the peer would have to begin again. The caller should put off SnapWanted while its disk has room.
+// Fills reports whether this leader is catching a peer up with its snapshot file, or with the entries after it. A newer
+// snapshot would replace both, and the peer would have to start over. So the caller should postpone SnapWanted for as
+// long as its disk has room.
 func (m *Machine) Fills() bool {
 	for i := range m.lead.peers {
 		if m.fills(&m.lead.peers[i]) {
@@ -14,8 +15,8 @@ func (m *Machine) Fills() bool {
 	return false
 }
 
-// fills reports whether a peer catches up from a snapshot, and makes progress. It acknowledges nothing while it
-// verifies the file.
+// fills reports whether a peer is catching up from a snapshot and making progress. It allows for the peer acknowledging
+// nothing while it verifies the file.
 func (m *Machine) fills(p *peer) bool {
 	if p.lost || p.rests || p.file == nil && !p.restored {
 		return false

@@ -1,31 +1,31 @@
 package raft
 
-// Laggard is a peer that is behind its leader and makes progress. It may catch up only if proposals slow down.
+// Laggard is a peer that is behind its leader but making progress. It may never catch up unless proposals slow down.
 type Laggard struct {
-	Replica    ReplicaID // 0: there is none
-	Installing bool      // it loads a stream, and reports no progress until that is done
+	Replica    ReplicaID // 0 if there is no such peer
+	Installing bool      // it is loading a stream, and reports no progress until it has finished
 	Backlog    int       // Options.BacklogBytes of a volatile leader
 }
 
 const (
-	progressWithin = 2000 * Millisecond // a peer that acknowledges nothing for this long is no Laggard
-	streamPause    = 1000 * Millisecond // nor is the receiver of a stream that answers nothing for this long
+	progressWithin = 2000 * Millisecond // a peer that acknowledges nothing for this long is not a Laggard
+	streamPause    = 1000 * Millisecond // nor is a stream's receiver that is silent for this long
 )
 
-// Laggard returns the one that is furthest behind.
+// Laggard returns the laggard that is furthest behind.
 func (m *Machine) Laggard() (l Laggard) {
-	least := m.commit + 1
+	lowest := m.commit + 1
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
-		if p.has() < least && m.lags(p) && m.advances(p) {
-			least = p.has()
+		if p.has() < lowest && m.lags(p) && m.advances(p) {
+			lowest = p.has()
 			l = Laggard{Replica: p.id, Installing: m.loadsStream(p), Backlog: m.cfg.BacklogBytes}
 		}
 	}
 	return l
 }
 
-// has returns the last entry that a peer does not need from the log.
+// has returns the last entry that the peer already has, or will get from its snapshot.
 func (p *peer) has() Index {
 	if p.file != nil {
 		return p.file.Index
@@ -45,7 +45,7 @@ func (m *Machine) lags(p *peer) bool {
 	return m.loadsStream(p) || p.match < m.commit && (!p.caught || fillsBacklog)
 }
 
-// advances reports whether a peer makes progress.
+// advances reports whether a peer is making progress.
 func (m *Machine) advances(p *peer) bool {
 	present := m.answers(p)
 	if m.cfg.Volatile && (p.file != nil || !p.voter) { // a short pause must not cost it a whole stream
@@ -54,6 +54,6 @@ func (m *Machine) advances(p *peer) bool {
 	return present && !p.down && (m.now <= p.fed+progressWithin || m.loadsStream(p))
 }
 
-// loadsStream reports whether a peer installs a stream, or applies the entries that have arrived meanwhile. Nothing
-// else makes a replica without a disk unfit.
+// loadsStream reports whether a peer is installing a stream, or applying the entries that arrived in the meantime.
+// Nothing else makes a volatile replica unfit.
 func (m *Machine) loadsStream(p *peer) bool { return m.cfg.Volatile && p.unfit }

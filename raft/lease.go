@@ -1,47 +1,49 @@
 package raft
 
-// A follower with a lease answers reads from its own state, and they are still linearizable. The idea is that of quorum
-// leases (Moraru, Andersen and Kaminsky, 2014). It trusts clocks as far as the leader's lease does.
+// A follower with a lease answers reads from its own state, and the reads are still linearizable. This is the idea
+// behind quorum leases (Moraru, Andersen and Kaminsky, 2014). It relies on clocks to the same extent as the leader's
+// lease.
 //
-//  1. A follower's lease lies within the leader's. So no later leader exists while it holds.
-//  2. The follower counts from the moment at which it asked, less the drift. The leader counts from its grant.
-//  3. The leader commits an entry only when each holder has it, or that lease has ended.
-//  4. The follower accepts a lease only if it has all entries that were committed at the grant.
-//  5. It answers a read by itself unless an entry that it has, but has not applied, may change the result.
+//  1. A follower's lease lies within the leader's lease, so no later leader can exist while it is valid.
+//  2. The follower measures its lease from when it asked, minus the drift. The leader measures it from the grant.
+//  3. The leader only commits an entry once every lease holder has it, or that holder's lease has expired.
+//  4. The follower only accepts a lease if it has all entries that were committed at the time of the grant.
+//  5. The follower answers a read locally, unless an entry that it has but has not applied may change the result.
 //
-// By 1 to 4 a holder has each committed entry, and by 5 none of them makes a difference. So the read has the value at
-// the leader's commit index. Only the caller knows what entries mean, so it checks rule 5: see View.FollowerLease.
+// By rules 1 to 4, a holder has every committed entry, and by rule 5, no unapplied entry makes a difference. So the
+// read returns the value at the leader's commit index. Only the caller knows what entries mean, so it checks rule 5;
+// see View.FollowerLease.
 //
-// A leader's own lease can end early. It then still keeps rule 1:
+// A leader's own lease can end early. Rule 1 still holds in each case:
 //
-//	a transfer           waits until the holders have returned their leases, or these have ended
-//	it resigns           and goes on refusing votes, because it belongs to the majority behind its lease
-//	a new configuration  ends the lease of each follower that gets it, and by rule 3 that precedes its commit. This
-//	                     covers a seal, and the removal of the leader. For a removed holder, all commits wait
+//	a transfer           waits until the holders have returned their leases, or the leases have expired
+//	a resignation        the replica keeps rejecting votes, because it is part of the quorum behind its lease
+//	a new configuration  ends the lease of each follower that receives it, which by rule 3 precedes its commit. This
+//	                     covers a seal, and removing the leader. If a holder is removed, all commits wait for its lease
 //
-// lease_policy.go decides who gets a lease. No result depends on that.
+// lease_policy.go decides which followers get a lease. Correctness doesn't depend on that.
 
-// heldLease is a follower's side. Its times are of the follower's clock.
+// heldLease is the follower's side of a lease. Its times are on the follower's clock.
 type heldLease struct {
-	until  Time // 0: it has none. An ended lease stays until it is renewed or returned
+	until  Time // 0 if there is no lease; an expired lease stays until it is renewed or returned
 	term   Term
-	commit Index // of the grant
+	commit Index // the leader's commit index at the time of the grant
 
-	returned Time // answers to the requests up to this time do not count
-	wanted   Time // it asks until then
+	returned Time // grants for requests made up to this time are ignored
+	wanted   Time // the follower keeps requesting a lease until this time
 	askAt    Time
 }
 
-// grantedLease is the leader's knowledge of the lease of a peer.
+// grantedLease is the leader's record of a peer's lease.
 type grantedLease struct {
-	until Time // 0: there is none
-	asked Time // the newest request that was granted, by the clock of the peer in this life
+	until Time // 0 if there is no lease
+	asked Time // time of the newest granted request, on the peer's clock in its current life
 	life  uint64
 
 	promptness
 }
 
-// wantedFor is the time for which InLease makes a follower renew its lease.
+// wantedFor is how long a follower keeps renewing its lease after InLease.
 const wantedFor = 1000 * Millisecond
 
 // mayHold reports whether this replica could use a lease.
@@ -51,7 +53,7 @@ func (m *Machine) mayHold() bool {
 	return follows && sound && !m.stops && m.now < m.lease.wanted
 }
 
-// tendLease returns or renews a follower's lease, at the end of each Step.
+// tendLease returns or renews a follower's lease. It runs at the end of each Step.
 func (m *Machine) tendLease() {
 	l := &m.lease
 	if l.wanted == 0 {
@@ -64,13 +66,13 @@ func (m *Machine) tendLease() {
 	if !may {
 		l.wanted = 0
 	} else if m.now >= l.askAt {
-		period := max(m.cfg.Heartbeat/2, 1) // all groups of a node ask at its multiples, so they share a frame
+		period := max(m.cfg.Heartbeat/2, 1) // all of a node's groups ask at the same ticks, and so share a frame
 		l.askAt = (m.now/period + 1) * period
 		m.sendToLeader(&Message{Kind: MsgLease, Round: Round(m.now), Granted: true}, 0)
 	}
 }
 
-// returnLease gives up the lease, and those that may be on their way.
+// returnLease gives up the lease, along with any grants that are still in flight.
 func (m *Machine) returnLease() {
 	m.lease.until, m.lease.returned = 0, m.now
 	m.sendToLeader(&Message{Kind: MsgLease, Round: Round(m.now)}, 0)
@@ -84,7 +86,7 @@ func (m *Machine) dispatchLease(msg *Message) {
 	}
 }
 
-// onLeaseResp takes a lease, or returns the present one because the leader wants it back.
+// onLeaseResp accepts a lease, or returns the current one if the leader is recalling it.
 func (m *Machine) onLeaseResp(msg *Message) {
 	if msg.Term != m.term || msg.From != m.leader || msg.Asked != m.life {
 		return
@@ -97,7 +99,7 @@ func (m *Machine) onLeaseResp(msg *Message) {
 	if asked <= l.returned || asked > m.now || !m.mayHold() {
 		return
 	}
-	if m.checked < msg.Commit { // rule 4. The leader waits for this replica now, so the next request will succeed
+	if m.checked < msg.Commit { // rule 4; the leader now waits for this replica, so the next request will succeed
 		return
 	}
 	l.until = max(l.until, asked+length-length*Time(m.cfg.LeaseDrift)/1000) // rule 2
@@ -105,7 +107,7 @@ func (m *Machine) onLeaseResp(msg *Message) {
 	m.learnCommit(msg.Commit)
 }
 
-// onLease answers a follower's request, or notes that it has returned its lease.
+// onLease answers a follower's request for a lease, or records that the follower has returned it.
 func (m *Machine) onLease(msg *Message) {
 	p := m.answering(msg)
 	if p == nil {
@@ -118,7 +120,8 @@ func (m *Machine) onLease(msg *Message) {
 		}
 		return
 	}
-	// A peer that has restarted may have lost entries that it had acknowledged, and rule 3 would not wait for them.
+	// A peer that has restarted may have lost entries that it acknowledged, and rule 3 would not wait for it to get
+	// them again.
 	if !m.deservesLease(p) || p.again || m.transfer.active {
 		m.recallLease(p)
 		return
@@ -144,7 +147,7 @@ func (m *Machine) recallLease(p *peer) {
 	}
 }
 
-// leasesEnd returns the time from which no follower has a lease of this leader.
+// leasesEnd returns when the last lease granted by this leader expires.
 func (m *Machine) leasesEnd() Time {
 	end := m.lead.leases.ofRemoved
 	for i := range m.lead.peers {
@@ -153,7 +156,7 @@ func (m *Machine) leasesEnd() Time {
 	return end
 }
 
-// knownToHolders is rule 3. It lowers an index that a majority has to one that each holder has.
+// knownToHolders implements rule 3. It lowers an index that a majority has to one that every lease holder has too.
 func (m *Machine) knownToHolders(majority Index) Index {
 	l := &m.lead.leases
 	if l.wake = 0; !m.grantsLeases() {
@@ -175,7 +178,8 @@ func (m *Machine) knownToHolders(majority Index) Index {
 	return known
 }
 
-// keepLeasesOfRemoved precedes syncPeers. A removed peer gets no further entry, so it does not learn of its removal.
+// keepLeasesOfRemoved remembers the leases of removed peers, and must be called before syncPeers. A removed peer
+// receives no more entries, so it doesn't learn that it was removed.
 func (m *Machine) keepLeasesOfRemoved() {
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; m.config().find(p.id) == nil {
@@ -184,7 +188,8 @@ func (m *Machine) keepLeasesOfRemoved() {
 	}
 }
 
-// stayStickyForLeases precedes a resignation.
+// stayStickyForLeases is called before the leader resigns. It makes the replica keep rejecting votes while followers
+// still hold leases.
 func (m *Machine) stayStickyForLeases() {
 	if m.now < m.leasesEnd() {
 		m.contact = max(m.contact, m.lead.quorumSent)

@@ -1,49 +1,52 @@
 package raft
 
-// Each write waits for all holders of leases, so only a follower that answers about as fast as the majority gets one.
-// One that has kept a commit waiting for long gets none for a while, and for longer each time.
+// Every write waits for all lease holders, so a follower only gets a lease if it responds about as fast as the
+// majority. A follower that has held up a commit for long is denied leases for a while (it "rests"), with exponential
+// backoff.
 
 const (
-	// leastTolerance is the delay that a holder may always add to a commit. It may also add half of the usual time.
-	leastTolerance = 2 * Millisecond
+	// minTolerance is the delay that a holder may always add to a commit. On top of that, it may add half of the usual
+	// commit time.
+	minTolerance = 2 * Millisecond
 
-	leastLeaseRest = 1000 * Millisecond
-	mostLeaseRest  = 64 * leastLeaseRest
-	restHalvesIn   = 5000 * Millisecond // so a rare pause, as for a garbage collection, costs only the least rest
+	minLeaseRest = 1000 * Millisecond
+	maxLeaseRest = 64 * minLeaseRest
+	restHalvesIn = 5000 * Millisecond // so a rare pause, such as a GC, only costs the minimum rest
 
-	// A sample that follows the last one after rareSample weighs more. After oldSample, the mean no longer counts.
+	// A sample that comes at least rareSample after the previous one has more weight. After oldSample, the mean is
+	// discarded.
 	rareSample = 100 * Millisecond
 	oldSample  = 10_000 * Millisecond
 )
 
-// leasing is a leader's state for the leases of all peers.
+// leasing holds the leader's lease state that is common to all peers.
 type leasing struct {
-	since, until Time // the period in which peers ask; it outlasts their leases
-	ofRemoved    Time // when the leases of removed peers end
-	wake         Time // when a lease ends for which a commit waits; 0: none does
+	since, until Time // the period in which peers have been requesting leases; it outlasts the leases
+	ofRemoved    Time // when the leases of removed peers expire
+	wake         Time // when a lease that is blocking a commit expires, or 0
 
-	commits stopwatch // from an entry's proposal until a majority has it
+	commits stopwatch // time from an entry's proposal until a majority has it
 }
 
-// promptness is a leader's knowledge of how much a peer would delay commits.
+// promptness is the leader's estimate of how much a peer would delay commits.
 type promptness struct {
-	trip    Time      // of the last round that it has answered
-	farther Time      // the mean by which trip exceeds that of the majority
-	delay   stopwatch // from the moment at which a majority has an entry until this peer has it
+	trip    Time      // round-trip time of the last heartbeat round that it answered
+	farther Time      // the mean by which trip exceeds the majority's round trip
+	delay   stopwatch // time from when a majority has an entry until this peer has it
 
 	asksUntil       Time
 	rest, restUntil Time
 }
 
-// stopwatch measures how long one index needs to reach another, for one entry at a time.
+// stopwatch measures how long one index takes to catch up with another, for one entry at a time.
 type stopwatch struct {
-	index   Index // that it waits for, or has last waited for
-	began   Time  // 0: it does not run
+	index   Index // the entry being timed, or the last one timed
+	began   Time  // 0 if the stopwatch is not running
 	mean    Time
 	sampled Time
 }
 
-// follow takes the present values of both indexes.
+// follow updates the stopwatch with the current values of both indexes.
 func (s *stopwatch) follow(ahead, behind Index, now Time) {
 	if s.began != 0 && behind >= s.index {
 		s.add(now-s.began, now)
@@ -66,10 +69,10 @@ func (s *stopwatch) add(sample, now Time) {
 	s.mean, s.sampled = s.mean+(sample-s.mean)/part, now
 }
 
-// grantsLeases reports whether followers ask this leader for leases. If not, none has one.
+// grantsLeases reports whether followers are requesting leases from this leader. If not, none of them holds one.
 func (m *Machine) grantsLeases() bool { return m.now < m.lead.leases.until }
 
-// timePeers follows the answers of the peers. majority is the last entry that most voters have.
+// timePeers measures how quickly the peers respond. majority is the last entry that a majority of the voters have.
 func (m *Machine) timePeers(majority Index) {
 	m.lead.leases.commits.follow(m.log.last, majority, m.now)
 	for i := range m.lead.peers {
@@ -85,7 +88,7 @@ func (m *Machine) timePeers(majority Index) {
 	}
 }
 
-// overdue reports whether a peer lacks an entry that the majority has had for long.
+// overdue reports whether a peer is still missing an entry that the majority has had for a long time.
 func (m *Machine) overdue(p *peer) bool {
 	began := p.lease.delay.began
 	return began != 0 && m.now > began+m.cfg.Heartbeat/2+m.lead.leases.commits.mean
@@ -93,11 +96,11 @@ func (m *Machine) overdue(p *peer) bool {
 
 func (g *promptness) restFromLeases(now Time) {
 	g.rest >>= (now - g.restUntil) / restHalvesIn
-	g.rest = min(max(4*g.rest, leastLeaseRest), mostLeaseRest)
+	g.rest = min(max(4*g.rest, minLeaseRest), maxLeaseRest)
 	g.restUntil = now + g.rest
 }
 
-// deservesLease notes that a peer asks for a lease, and reports whether it is fast enough for one.
+// deservesLease records a peer's request for a lease, and reports whether the peer is fast enough to get one.
 func (m *Machine) deservesLease(p *peer) bool {
 	l, g := &m.lead.leases, &p.lease
 	begins := !m.grantsLeases()
@@ -106,11 +109,11 @@ func (m *Machine) deservesLease(p *peer) bool {
 		m.beginRound(true)
 	}
 	m.noteAsking(p)
-	if p.roundSent < l.since { // the answers to earlier rounds may have been kept back, so they show no distance
+	if p.roundSent < l.since { // responses to earlier rounds may have been delayed, so they don't show the distance
 		return false
 	}
 
-	// The distance counts too, because there may be no writes that would show it.
+	// Network distance counts too, because there may be no writes to reveal it.
 	quorumTrip := Never - Time(m.quorumOf(uint64(Never), func(o *peer) uint64 {
 		if !m.answers(o) {
 			return 0
@@ -126,6 +129,6 @@ func (m *Machine) deservesLease(p *peer) bool {
 	if m.now >= g.delay.sampled+oldSample {
 		g.delay.mean = 0
 	}
-	prompt := max(g.delay.mean, g.farther) <= leastTolerance+max(quorumTrip, l.commits.mean)/2 && !m.overdue(p)
+	prompt := max(g.delay.mean, g.farther) <= minTolerance+max(quorumTrip, l.commits.mean)/2 && !m.overdue(p)
 	return prompt && m.now >= g.restUntil && m.keepsUp(p.id) && p.state == streaming
 }

@@ -1,15 +1,16 @@
 package raft
 
-// Heartbeats overtake entries and chunks, so their answers do not show that any data was lost: the link or the disk may
-// just be slow. A leader therefore probes a peer that makes no progress, with an empty Append that follows the data on
-// its connection and names the last entry in it. It repeats data only if the peer refuses that Append.
+// Heartbeats overtake entries and chunks, so a heartbeat response doesn't prove that any data was lost: the link or the
+// disk may just be slow. So when a peer makes no progress, the leader probes it with an empty Append, which follows the
+// data on the same connection and refers to the last entry sent. The leader only resends data if the peer rejects that
+// Append.
 
 // tip is the end of the data that a leader has sent to a peer.
 type tip struct {
-	index Index // of the last entry; 0: no Append is in flight
+	index Index // the last entry sent, or 0 if no Append is in flight
 	term  Term
 	chain uint64
-	round Round // the probes of later rounds have left after the data
+	round Round // probes from later rounds were sent after the data
 }
 
 // tipOf returns the tip after an Append.
@@ -29,7 +30,7 @@ func (m *Machine) probe(p *peer) {
 	case p.lost:
 	case p.state == restoring && p.file != nil:
 		m.sendProbe(p, tip{index: p.file.Index, term: p.file.Term, chain: p.file.Chain})
-		if !m.cfg.Volatile { // it must not overtake chunks that wait for this replica's disk
+		if !m.cfg.Volatile { // the probe must not overtake chunks that are still being read from our disk
 			m.sendWithChunks(p, 0)
 		}
 	case p.state != restoring && p.tip.index != 0 && p.tip.index+1 >= p.next:
@@ -46,7 +47,8 @@ func (m *Machine) sendProbe(p *peer, t tip) {
 	}, 0)
 }
 
-// reconnect handles a new life or connection of a peer. Messages in flight may be lost, acknowledged entries are not.
+// reconnect handles a peer's restart or new connection. Messages in flight may have been lost, but acknowledged entries
+// have not.
 func (m *Machine) reconnect(p *peer) {
 	p.patience = 0
 	if p.state == streaming {
@@ -55,7 +57,7 @@ func (m *Machine) reconnect(p *peer) {
 	m.probe(p)
 }
 
-// lacksTip reports whether a refusal shows that the peer has not received the data that was last sent to it.
+// lacksTip reports whether a rejection shows that the peer has not received the last data sent to it.
 func (p *peer) lacksTip(refusal *Message) bool {
 	end := p.tip.index
 	if p.file != nil {
@@ -64,7 +66,7 @@ func (p *peer) lacksTip(refusal *Message) bool {
 	return refusal.Prev == end && refusal.Round > p.tip.round
 }
 
-// rewind gives up the messages in flight. The leader sends again from next, or from the first unacknowledged chunk.
+// rewind treats the messages in flight as lost. The leader resends from next, or from the first unacknowledged chunk.
 func (p *peer) rewind() {
 	p.flying, p.rests, p.tip = 0, false, tip{}
 	if p.state != restoring {
@@ -72,13 +74,13 @@ func (p *peer) rewind() {
 		return
 	}
 	p.waits, p.chunk = true, p.acked
-	if p.file != nil { // the answer to any chunk tells how many of them the peer has
+	if p.file != nil { // the response to any chunk says how many chunks the peer has
 		p.chunk = min(p.acked, p.file.Chunks-1)
 	}
 }
 
-// storesChunksFor reports whether an Append probes a snapshot that waits for this replica's disk. A refusal would make
-// the leader repeat chunks that have arrived.
+// storesChunksFor reports whether an Append is probing for a snapshot that this replica is still writing to disk.
+// Rejecting it would make the leader resend chunks that have already arrived.
 func (m *Machine) storesChunksFor(msg *Message) bool {
 	s := &m.snap
 	probes := s.incoming != nil && s.incoming.Index == msg.Prev && s.source == msg.Term

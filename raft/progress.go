@@ -1,16 +1,17 @@
 package raft
 
-// Progress describes how far a replica is behind its leader. View.Commit cannot, because it ends with the own log.
+// Progress describes how far a replica is behind its leader. View.Commit can't show that, because it never exceeds the
+// replica's own log.
 type Progress struct {
-	Goal Index // the highest commit index that a leader has named
+	Goal Index // the highest commit index that a leader has reported
 
-	// The snapshot that the replica receives. Both are 0 if there is none, and Bytes is 0 for a stream.
+	// The progress of the snapshot being received. Both are 0 if there is none, and Bytes is 0 for a stream.
 	Received, Bytes uint64
 
-	Shed bool // View.Installing is true only because the replica has shed its state, and waits for a stream
+	Shed bool // View.Installing is only true because the replica has dropped its state and is waiting for a stream
 }
 
-// Progress returns the present progress of this replica.
+// Progress returns this replica's current progress.
 func (m *Machine) Progress() Progress {
 	p := Progress{Goal: max(m.goal, m.commit), Shed: m.snap.shed != 0}
 	in := m.snap.incoming
@@ -20,7 +21,7 @@ func (m *Machine) Progress() Progress {
 	return p
 }
 
-// noteGoal records the commit index in a message of the leader. No decision of the protocol depends on it.
+// noteGoal records the commit index in a leader's message. No protocol decision depends on it.
 func (m *Machine) noteGoal(msg *Message) {
 	m.goal = max(m.goal, msg.Commit)
 	if msg.Kind == MsgHeartbeat {
@@ -28,7 +29,8 @@ func (m *Machine) noteGoal(msg *Message) {
 	}
 }
 
-// goalFor returns Message.Prev of a heartbeat: the commit index if the peer lacks committed entries, and else 0.
+// goalFor returns Message.Prev for a heartbeat: the commit index if the peer is missing committed entries, and
+// otherwise 0.
 func (m *Machine) goalFor(p *peer) Index {
 	if p.match >= m.commit {
 		return 0

@@ -1,31 +1,34 @@
 package raft
 
-// The log of an odd replica is sound, and only its state is not. So it keeps its id, its vote and its entries, and the
-// group survives as many failures as before. It takes no proposal or read, and sends no snapshot. It campaigns after
-// the others, and wins if only it has the newest entries. Then it passes on these entries, and the leadership.
+// An odd replica is one whose state was outvoted in a comparison. Its log is still sound, so it keeps its id, its vote
+// and its entries, and the group tolerates as many failures as before. It accepts no proposals or reads, and sends no
+// snapshots. It campaigns later than the others, and wins if it alone has the newest entries. It then replicates those
+// entries, and hands over leadership.
 //
-// After InRebuild it asks its leader for a new state. The leader withholds further entries, appends a noop, and sends a
-// snapshot that includes the noop. The replica installs it as any replica does that lags, and loses no entry.
+// After InRebuild, it asks its leader for a new state. The leader withholds further entries, appends a no-op, and sends
+// a snapshot that includes the no-op. The replica installs it like any lagging replica, and loses no entries.
 //
-// Nothing of this is durable. If the state is still wrong after a restart, the next comparison shows that.
+// None of this is stored on disk. If the state is still wrong after a restart, the next comparison will detect it.
 
 const (
-	// rebuildAfter is the time for which a replica must have asked. It is also the pause after a failed attempt.
+	// rebuildAfter is how long a replica must keep asking before its rebuild starts. It is also the delay after a
+	// failed attempt.
 	rebuildAfter = 1000 * Millisecond
 
-	// neededFor takes its place while the others are no majority, because then commits wait for the snapshot.
+	// neededFor replaces rebuildAfter while the other replicas don't form a quorum, because commits then have to wait
+	// for the snapshot.
 	neededFor = 20_000 * Millisecond
 
-	// pardonAfter is the time after which a volatile leader is no longer odd if nobody could take over. It has the
-	// only complete state then, and no disk will bring back another.
+	// pardonAfter is how long a volatile leader stays odd if no other replica can take over. It then has the only
+	// complete state, and there is no disk from which another could return.
 	pardonAfter = 30_000 * Millisecond
 )
 
-// rebuild is a leader's attempt to replace the state of a peer.
+// rebuild is a leader's attempt to replace a peer's state.
 type rebuild struct {
-	asked     Time  // since when the peer asks for it; 0: it does not
-	index     Index // that the snapshot must include; 0: the attempt has not begun
-	holdUntil Time  // until then the others should commit that entry without the peer
+	asked     Time  // when the peer started asking for a rebuild, or 0
+	index     Index // the entry that the snapshot must include, or 0 if the attempt has not started
+	holdUntil Time  // the other replicas have until then to commit that entry without the peer
 }
 
 func (m *Machine) becomeOdd() {
@@ -38,7 +41,7 @@ func (m *Machine) becomeOdd() {
 	}
 }
 
-// leadWhileOdd tries to give up the leadership.
+// leadWhileOdd makes an odd leader try to hand over leadership.
 func (m *Machine) leadWhileOdd() {
 	if m.cfg.Volatile && m.now >= max(m.lead.since, m.lead.oddSince)+pardonAfter {
 		m.odd, m.asksRebuild = false, false
@@ -47,7 +50,7 @@ func (m *Machine) leadWhileOdd() {
 	m.handOver()
 }
 
-// rebuildSubject returns Message.Subject of a HeartbeatResp: this replica if it asks for a new state, and else 0.
+// rebuildSubject returns Message.Subject for a HeartbeatResp: this replica if it wants a new state, and otherwise 0.
 func (m *Machine) rebuildSubject() ReplicaID {
 	if m.asksRebuild && !m.disk.full {
 		return m.self
@@ -55,7 +58,7 @@ func (m *Machine) rebuildSubject() ReplicaID {
 	return 0
 }
 
-// noteRebuild records whether a peer asks for a new state.
+// noteRebuild records whether a peer is asking for a new state.
 func (m *Machine) noteRebuild(p *peer, asks bool) {
 	switch {
 	case asks && p.rebuild.asked == 0:
@@ -65,7 +68,7 @@ func (m *Machine) noteRebuild(p *peer, asks bool) {
 	}
 }
 
-// endRebuild gives up an attempt, so that the peer gets its entries again.
+// endRebuild abandons an attempt, so that the peer receives entries again.
 func (p *peer) endRebuild() {
 	if p.rebuilding() {
 		p.resumeAfter(max(p.match, p.next-1))
@@ -73,20 +76,20 @@ func (p *peer) endRebuild() {
 	p.rebuild = rebuild{}
 }
 
-// rebuilding reports whether a peer waits for the snapshot of a rebuild, or receives it.
+// rebuilding reports whether a peer is waiting for, or receiving, the snapshot for a rebuild.
 func (p *peer) rebuilding() bool { return p.rebuild.index != 0 && p.state == restoring }
 
-// advanceRebuilds takes the next step for each peer that asks for a new state.
+// advanceRebuilds takes the next step for each peer that is asking for a new state.
 func (m *Machine) advanceRebuilds() {
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
 		switch r := &p.rebuild; {
 		case r.asked == 0:
 		case !m.settled() || m.config().Sealed || m.disk.full:
-			// This leader cannot take the snapshot, and the peer must not go without entries meanwhile.
+			// This leader cannot take the snapshot now, and the peer must not be starved of entries in the meantime.
 			p.endRebuild()
 		case p.state != streaming:
-			// The end of the peer's log is not known, or a snapshot is on its way already.
+			// The end of the peer's log is unknown, or a snapshot is already on its way.
 		case r.index == 0:
 			m.beginRebuild(p)
 		case m.handed >= max(r.index, p.next-1):
@@ -97,8 +100,8 @@ func (m *Machine) advanceRebuilds() {
 	}
 }
 
-// beginRebuild appends the noop when that is due. No earlier snapshot is good enough: the peer may have one of its own
-// at the same index, and that of the leader has not been compared.
+// beginRebuild appends the no-op once the rebuild is due. An existing snapshot won't do: the peer may have its own
+// snapshot at the same index, and the leader's has never been compared.
 func (m *Machine) beginRebuild(p *peer) {
 	wait, hold := rebuildAfter, m.cfg.ElectionMax
 	if m.needs(p) {
@@ -111,7 +114,7 @@ func (m *Machine) beginRebuild(p *peer) {
 	p.rebuild.index, p.rebuild.holdUntil = m.log.last, m.now+hold
 }
 
-// needs reports whether the leader could commit nothing without a peer.
+// needs reports whether the leader is unable to commit without peer p.
 func (m *Machine) needs(p *peer) bool {
 	return m.quorumOf(1, func(o *peer) uint64 {
 		if o != p && m.answers(o) && o.state != restoring && !o.unfit {
@@ -121,14 +124,16 @@ func (m *Machine) needs(p *peer) bool {
 	}) == 0
 }
 
-// holdsForRebuild reports whether a peer gets no entries, so that the next snapshot includes all that it has.
+// holdsForRebuild reports whether entries are being withheld from a peer, so that the next snapshot includes everything
+// that the peer has.
 func (m *Machine) holdsForRebuild(p *peer) bool {
 	r := &p.rebuild
 	return r.index != 0 && p.state == streaming && (m.now < r.holdUntil || p.next > r.index)
 }
 
-// canDoWithout reports whether this replica must not install a snapshot, because its log has the last entry of that.
-// One that asks for a new state still takes a snapshot that ends with its log, unless a file of its own has that name.
+// canDoWithout reports whether this replica must not install a snapshot, because its log already has the snapshot's
+// last entry. A replica that is asking for a new state still accepts a snapshot that ends where its log ends, unless
+// one of its own files has the same name.
 func (m *Machine) canDoWithout(ref *SnapRef) bool {
 	if m.asksRebuild && ref.Index == m.log.last && ref.Index > m.snap.floor && !m.snap.taking {
 		return false
@@ -136,13 +141,14 @@ func (m *Machine) canDoWithout(ref *SnapRef) bool {
 	return m.contains(ref)
 }
 
-// contains reports whether the log has, or has had, the last entry of a snapshot.
+// contains reports whether the log has, or once had, a snapshot's last entry.
 func (m *Machine) contains(ref *SnapRef) bool {
 	term, ok := m.log.term(ref.Index)
 	return ref.Index <= m.commit || ok && term == ref.Term
 }
 
-// receivesCut reports whether a snapshot of the present state would have the name of the one that is to replace it.
+// receivesCut reports whether a snapshot of the current state would get the same name as the incoming snapshot that is
+// to replace that state.
 func (m *Machine) receivesCut() bool {
 	return m.asksRebuild && m.snap.incoming != nil && m.snap.incoming.Index == m.handed
 }

@@ -1,23 +1,24 @@
 package raft
 
-// A replica that has started, or has got a snapshot, may need minutes to apply its log. It votes and stores entries
-// meanwhile, but as a leader it would serve nobody. So it is unfit, campaigns after the others, and offers the
-// leadership to them if it wins. It never refuses to lead, because it may have the only complete log.
+// After a restart or a snapshot installation, a replica may need minutes to apply its log. It votes and stores entries
+// in the meantime, but as a leader it could not serve anyone. So it counts as unfit: it campaigns later than the
+// others, and offers them the leadership if it wins. It never refuses to lead, because it may have the only complete
+// log.
 
-// promptLap is the longest lap of a replica that has caught up.
+// promptLap is the longest that a lap may take for the replica to count as caught up.
 const promptLap = 500 * Millisecond
 
-// replay follows a new state until it has caught up. Clients keep writing, so it proceeds in laps: each lap applies
-// the entries that were committed at its beginning. A new state begins with the zero value.
+// replay tracks a new state until it has caught up. Because clients keep writing, it proceeds in laps, each of which
+// applies the entries that were committed when the lap started. A new state starts with the zero value.
 type replay struct {
-	goal      Index // the last entry of the present lap
-	began     Time  // of that lap
-	confirmed bool  // a leader had committed an entry of its term by then, so goal covers all acknowledged writes
-	slow      bool  // this lap or the one before has taken longer than promptLap
+	goal      Index // the last entry of the current lap
+	began     Time  // when the current lap started
+	confirmed bool  // a leader had committed an entry in its term by then, so goal covers all acknowledged writes
+	slow      bool  // this lap or the previous one took longer than promptLap
 	done      bool
 }
 
-// followReplay ends a lap whose entries are applied, and begins the next one if necessary.
+// followReplay ends a lap once its entries have been applied, and starts another if necessary.
 func (m *Machine) followReplay() {
 	r := &m.replay
 	if r.done || m.role == Vacant {
@@ -40,8 +41,8 @@ func (m *Machine) followReplay() {
 	}
 }
 
-// replayGoal returns the last entry that is known to be committed. A volatile replica counts only those that it has,
-// because its leader slows the writes for as long as it is unfit: see loadsStream.
+// replayGoal returns the last entry that is known to be committed. A volatile replica only counts the entries that it
+// has, because its leader throttles writes for as long as it is unfit; see loadsStream.
 func (m *Machine) replayGoal() Index {
 	if m.cfg.Volatile {
 		return m.beforeSeal(m.commit)
@@ -49,8 +50,8 @@ func (m *Machine) replayGoal() Index {
 	return m.beforeSeal(max(m.commit, m.goal))
 }
 
-// loading returns View.Loading. Only a leader can tell whether the last entries of a log are committed. After
-// Options.Unsure without one, the state is as complete as it can get.
+// loading returns View.Loading. Only a leader can tell whether a log's last entries are committed. After Options.Unsure
+// without a leader, the state is considered as complete as it can get.
 func (m *Machine) loading() bool {
 	switch {
 	case m.role == Vacant || m.role == Halted:

@@ -2,17 +2,17 @@ package raft
 
 import "math"
 
-// Full disks still take commands that delete keys, but each one only so many. Followers tell their room in the answers
-// to heartbeats. So a leader can refuse a command that no majority could store, and can pass the leadership on before
-// it has to refuse one that a majority could.
+// A full disk still accepts commands that delete keys, but only up to a limit that differs between replicas. Followers
+// report their remaining room in heartbeat responses. A leader can therefore reject a command that no majority could
+// store, and can hand over leadership before it would have to reject one that a majority could.
 
-// roomMargin is the room below which a leader looks for a successor, and by which that one must have more.
+// A leader looks for a successor when its room is below roomMargin, and the successor must have that much more.
 const roomMargin = 1 << 20
 
-// SetRoom sets the length of the commands that this replica would still append. It counts only after DiskFull.
+// SetRoom sets how many bytes of commands this replica can still append. It only matters after DiskFull.
 func (m *Machine) SetRoom(bytes int64) { m.room = uint64(max(0, bytes)) }
 
-// toldRoom returns Message.Match of a HeartbeatResp: the room plus one, or 0 if the disk is not full.
+// toldRoom returns Message.Match for a HeartbeatResp: the room plus one, or 0 if the disk is not full.
 func (m *Machine) toldRoom() Index {
 	if !m.disk.full {
 		return 0
@@ -20,7 +20,8 @@ func (m *Machine) toldRoom() Index {
 	return Index(m.room + 1)
 }
 
-// FollowersHaveRoom reports whether enough followers for a majority would append a command, as far as the leader knows.
+// FollowersHaveRoom reports whether, as far as the leader knows, enough followers for a quorum have room for a command
+// of this size.
 func (m *Machine) FollowersHaveRoom(bytes int) bool {
 	return uint64(bytes) < m.quorumOf(math.MaxUint64, func(p *peer) uint64 {
 		if p.room == 0 {
@@ -30,19 +31,20 @@ func (m *Machine) FollowersHaveRoom(bytes int) bool {
 	})
 }
 
-// YieldsForRoom reports whether this leader is about to pass the leadership to a voter whose full disk has more room.
+// YieldsForRoom reports whether this leader is about to hand over leadership to a voter whose disk is also full, but
+// has more room.
 func (m *Machine) YieldsForRoom() bool { return m.roomier() != nil }
 
-// roomier returns such a voter, or nil.
+// roomier returns the voter that YieldsForRoom describes, or nil.
 func (m *Machine) roomier() (best *peer) {
 	if !m.disk.full || m.room >= roomMargin {
 		return nil
 	}
-	most := m.room + roomMargin
+	bestRoom := m.room + roomMargin
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
-		if p.voter && p.doubt == NoDoubt && p.state == streaming && m.answers(p) && p.room > most {
-			best, most = p, p.room
+		if p.voter && p.doubt == NoDoubt && p.state == streaming && m.answers(p) && p.room > bestRoom {
+			best, bestRoom = p, p.room
 		}
 	}
 	return best

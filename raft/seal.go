@@ -1,23 +1,24 @@
 package raft
 
-// A group ends with a seal, and other groups, its children, continue with parts of its state. The seal is a
-// configuration, so it is in force while it is in the log, and a truncation opens the group again. While it is:
+// A group that splits ends with a seal, and its child groups continue with parts of its state. The seal is a
+// configuration entry, so it takes effect as soon as it is in the log, and truncating it reopens the group. While a
+// group is sealed:
 //
-//   - only the noops of new leaders follow it, and proposals and reads end as NotLeader;
-//   - no snapshot reaches it, and a volatile replica keeps it, so each member gets it as an entry.
+//   - only the no-ops of new leaders follow the seal, and proposals and reads fail with NotLeader;
+//   - no snapshot includes the seal, and a volatile replica never discards it, so every member receives it as an entry.
 //
-// The leader appends a seal only when all members have the whole log. So none of them needs a snapshot of a state
-// that the others have handed on already.
+// The leader only appends a seal once all members have the whole log. So no member needs a snapshot of a state that the
+// others have already handed to their children.
 //
-// When the seal is committed, the caller creates a replica of each child from [Machine.Legacy]. Such a replica votes
-// and appends at once, and applies entries after InInherit. It leans on the files of its parent until it has a
-// snapshot.
+// Once the seal is committed, the caller creates a replica of each child from [Machine.Legacy]. Such a replica can vote
+// and append immediately, and applies entries after InInherit. It depends on ("leans on") its parent's files until it
+// has its own snapshot.
 
-// Birth creates the replica of a child. It does nothing if the place has or has had that replica, or a later one.
-// With only Self in its Point, the replica is empty: it votes, and gets a snapshot from its leader.
+// Birth creates a child's replica. It does nothing if the Machine has, or once had, that replica or a later one. If
+// only Self is set in its Point, the replica is empty: it can vote, and gets a snapshot from its leader.
 type Birth struct {
 	Point
-	Branch uint32 // of the parent
+	Branch uint32 // the parent's branch
 }
 
 // beginSeal postpones proposals, as a transfer does, until all members have the whole log.
@@ -26,7 +27,7 @@ func (m *Machine) beginSeal(id uint64) {
 	m.transfer.seals, m.transfer.id, m.transfer.holdAt = true, id, m.now
 }
 
-// judgeSeal returns the reason why waiting for all members would only delay the clients.
+// judgeSeal returns NotCaughtUp if some member is so far behind that waiting for it would only delay clients.
 func (m *Machine) judgeSeal() Reason {
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; !m.answers(p) || !m.keepsUp(p.id) {
@@ -36,7 +37,7 @@ func (m *Machine) judgeSeal() Reason {
 	return NoReason
 }
 
-// sealWhenComplete appends the seal for which the leader waits, once all members have the whole log.
+// sealWhenComplete appends the pending seal once all members have the whole log.
 func (m *Machine) sealWhenComplete() {
 	if !m.transfer.seals || m.role != Leader {
 		return
@@ -51,7 +52,7 @@ func (m *Machine) sealWhenComplete() {
 	m.endTransfer()
 }
 
-// giveUpSeal reports that a seal will not be appended.
+// giveUpSeal fails the pending seal, if there is one.
 func (t *transfer) giveUpSeal(m *Machine) {
 	if t.seals {
 		m.done(Outcome{ID: t.id, Of: OfChange, Result: NotExecuted, Why: NotCaughtUp})
@@ -66,12 +67,12 @@ func (m *Machine) beforeSeal(i Index) Index {
 	return i
 }
 
-// Legacy returns the beginning of this node's replicas of the children. Unless the seal is committed and durable here,
-// sealed is false, and these replicas would be empty.
+// Legacy returns the starting point for this node's replicas of the children. If the seal is not both committed and
+// durable here, sealed is false, and those replicas would be empty.
 func (m *Machine) Legacy() (b Birth, sealed bool) {
 	b = Birth{Point{Self: m.self}, m.fence.Branch}
 	c := *m.settledConfig()
-	// After a crash, children of a seal that was not durable would lack their parent's last entries. A halted
+	// If the seal were not durable, a crash would leave the children without their parent's last entries. A halted
 	// replica has no state that they could trust.
 	if !c.Sealed || c.Version > m.disk.durable || m.role == Halted {
 		return b, false
@@ -96,8 +97,8 @@ func (m *Machine) beBorn(b *Birth) {
 	m.snap = snapshots{floor: b.Index, installing: true, leans: true}
 }
 
-// inherit notes that the state machine has its part of the parent's state. The first snapshot does not wait for a
-// committed entry, because that may need the vote of an empty replica, which needs the snapshot.
+// inherit records that the state machine has received its part of the parent's state. The first snapshot doesn't wait
+// for a committed entry, because that may need the vote of an empty replica, which in turn needs the snapshot.
 func (m *Machine) inherit(campaigns bool, history []Run) {
 	if !m.snap.leans || !m.snap.installing || m.role == Halted {
 		return
@@ -111,5 +112,5 @@ func (m *Machine) inherit(campaigns bool, history []Run) {
 	}
 }
 
-// covers reports whether a snapshot at an index would add nothing to the files of the replica.
+// covers reports whether a snapshot at index i would add nothing to the replica's files.
 func (s *snapshots) covers(i Index) bool { return i < s.floor || i == s.floor && !s.leans }

@@ -1,14 +1,16 @@
 package raft
 
-// A volatile follower would hold a stream beside its old state, which doubles its memory. So it sheds the state when
-// the stream begins. That costs the group no leader: the stream shows that the follower lacks a committed entry, so it
-// cannot win an election. It keeps its log, by which it votes, and accepts no entries, so it never becomes the only
-// candidate. Its refusals name the committed entry, and any leader answers them with a stream that includes it.
+// A volatile follower that kept its old state while receiving a stream would need twice the memory. So it sheds (drops)
+// the state when the stream starts. The group loses no potential leader: the stream shows that the follower is missing
+// a committed entry, so it could not win an election anyway. It keeps its log for voting, and accepts no entries, so it
+// never becomes the only possible candidate. Its rejections identify the committed entry, and any leader responds with
+// a stream that includes it.
 
-// SetShedding sets whether a volatile replica sheds its state. All members of the group must understand its refusals.
+// SetShedding sets whether a volatile replica may shed its state. All members of the group must be able to understand
+// the rejections that it then sends.
 func (m *Machine) SetShedding(allowed bool) { m.sheds = allowed }
 
-// shedFor drops the state if a stream begins whose last entry is not in the log.
+// shedFor drops the state when a stream starts, unless the stream's last entry is in the log.
 func (m *Machine) shedFor(stream *SnapRef) {
 	if m.sheds && m.snap.shed == 0 && m.handed > 0 && !m.contains(stream) {
 		m.comparison.own = testimony{}
@@ -20,8 +22,8 @@ func (m *Machine) shedFor(stream *SnapRef) {
 // stateless reports whether the state machine has no complete state.
 func (s *snapshots) stateless() bool { return s.installing || s.shed != 0 }
 
-// onShed handles the refusal of a peer that waits for a stream with a committed entry. A new leader may not know yet
-// that the entry is committed, and may be unable to commit anything without this peer.
+// onShed handles the rejection from a peer that has shed its state and needs a stream that includes entry committed. A
+// new leader may not know yet that the entry is committed, and may be unable to commit anything without this peer.
 func (m *Machine) onShed(p *peer, committed Index) {
 	m.learnCommit(committed)
 	if p.state != restoring || p.file != nil && p.file.Index < committed {

@@ -1,34 +1,35 @@
 package raft
 
-// A leader needs only a majority to commit an entry or to confirm a read. With Options.Lag it serves that many voters at once. The others are
-// spares: they get their entries at multiples of Lag, many in one message, and only the periodic heartbeats. So each entry costs two messages
-// instead of four, and the spares write their logs seldom.
+// A leader only needs a majority to commit an entry or confirm a read. With Options.Lag, it only sends to that many
+// voters immediately. The rest are spares: they receive their entries in batches at multiples of Lag, and only get the
+// periodic heartbeats. With three replicas, an entry then costs two messages instead of four, and the spares write
+// their logs less often.
 //
-// This only delays messages, which the network may do too. If a voter leaves a message unanswered for Lag, it is late, and a spare takes its
-// place. So a follower that stalls delays clients by twice Lag at most.
+// This only delays messages, which the network may do anyway. If a voter leaves a message unanswered for Lag, it counts
+// as late, and a spare takes its place. So a stalled follower delays clients by at most twice Lag.
 
 const (
-	lateFor    = 100 * Millisecond  // a late voter is not counted on for this long
-	waitedFor  = 1000 * Millisecond // a follower whose clients have waited for this leader is no spare for this long
-	askedFor   = 100 * Millisecond  // the part of waitedFor that each of its requests for a read index earns
-	quietLags  = 5                  // after this many times Lag without an entry, a spare gets the next one at once
-	batchLags  = 4                  // a small batch waits for this many times Lag at most
-	spareBytes = 256 << 10          // if the leader keeps more entries in memory, there are no spares
+	lateFor    = 100 * Millisecond  // how long the leader avoids relying on a late voter
+	waitedFor  = 1000 * Millisecond // how long a follower is not a spare after its clients waited for the leader
+	askedFor   = 100 * Millisecond  // how much of waitedFor each read index request earns
+	quietLags  = 5                  // after this many Lags without an entry, a spare gets the next one immediately
+	batchLags  = 4                  // a small batch waits at most this many Lags
+	spareBytes = 256 << 10          // there are no spares while the leader has more than this in memory
 )
 
-// lagging is a leader's knowledge of a peer that decides whether it is a spare.
+// lagging holds what the leader needs to decide whether a peer is a spare.
 type lagging struct {
 	spare  bool
 	fed    Time  // when it was last sent entries
-	told   Time  // when it was last sent a commit index of its own
-	asked  Time  // when it last acknowledged entries, or was sent some while none were unanswered
+	told   Time  // when it was last sent a message just to announce the commit index
+	asked  Time  // when it last acknowledged entries, or was sent some while none were in flight
 	round  Round // the last round that was sent to it
-	late   Time  // it is late until then
-	waited Time  // its clients wait for this leader until then
+	late   Time  // it counts as late until this time
+	waited Time  // its clients count as waiting for this leader until this time
 }
 
-// chooseSpares sets lagging.spare of all peers. The voters with the lowest node ids are served at once, so that the groups of two nodes
-// count on each other, and their entries and answers share packets.
+// chooseSpares sets lagging.spare for all peers. It prefers the voters with the lowest node ids for immediate delivery,
+// so that the groups on two nodes rely on each other, and their entries and responses share packets.
 func (m *Machine) chooseSpares() {
 	if m.cfg.Lag == 0 {
 		return
@@ -47,12 +48,13 @@ func (m *Machine) chooseSpares() {
 	}
 }
 
-// prompt reports whether the leader can count on a peer for a majority.
+// prompt reports whether the leader can rely on a peer for its quorum.
 func (m *Machine) prompt(p *peer) bool {
 	return p.voter && !p.lost && !p.full && p.state == streaming && p.doubt == NoDoubt && m.now >= p.lag.late
 }
 
-// precedes reports whether the leader prefers peer a to peer b. A follower whose clients wait is served at once anyway.
+// precedes reports whether the leader prefers peer a to peer b. A follower with waiting clients comes first, because it
+// gets its entries immediately anyway.
 func (m *Machine) precedes(a, b *peer) bool {
 	if waits := m.now < a.lag.waited; waits != (m.now < b.lag.waited) {
 		return waits
@@ -60,22 +62,25 @@ func (m *Machine) precedes(a, b *peer) bool {
 	return a != b && string(a.node[:]) < string(b.node[:])
 }
 
-// withholds reports whether the entries that a peer lacks wait for the next multiple of Lag.
+// withholds reports whether the entries that a peer needs are being held until the next multiple of Lag.
 func (m *Machine) withholds(p *peer) bool {
 	return p.lag.spare && p.next <= m.log.last && m.waitsForLag(p.lag.fed)
 }
 
-// announcesTo reports whether a peer learns a new commit index at once. After a seal, its children wait for that.
+// announcesTo reports whether a peer is told about a new commit index immediately. It always is after a seal, because
+// the children are waiting for that commit.
 func (m *Machine) announcesTo(p *peer) bool {
 	return m.config().Sealed || m.cfg.Announce && !m.withholdsCommit(p)
 }
 
-// withholdsCommit reports whether Options.Announce waits for the next multiple of Lag, because no client of the peer waits.
+// withholdsCommit reports whether the announcement for Options.Announce can wait until the next multiple of Lag,
+// because none of the peer's clients is waiting.
 func (m *Machine) withholdsCommit(p *peer) bool {
 	return m.cfg.Lag != 0 && m.now >= p.lag.waited && m.waitsForLag(p.lag.told)
 }
 
-// waitsForLag reports whether a message has to wait, because the last one of its kind has left recently. If so, the leader will wake for it.
+// waitsForLag reports whether a message must wait because the last one of its kind was sent recently. If so, it
+// schedules a wake-up for it.
 func (m *Machine) waitsForLag(last Time) bool {
 	if m.now == m.lead.caughtUp || m.now >= last+quietLags*m.cfg.Lag {
 		return false
@@ -84,16 +89,16 @@ func (m *Machine) waitsForLag(last Time) bool {
 	return true
 }
 
-// wakeForSpares makes the leader call catchUp at the next multiple of Lag. All leaders of a node do so at the same time.
+// wakeForSpares schedules catchUp for the next multiple of Lag. All leaders on a node therefore wake at the same time.
 func (m *Machine) wakeForSpares() {
 	if m.lead.catchUpAt == 0 {
 		m.lead.catchUpAt = (m.now/m.cfg.Lag + 1) * m.cfg.Lag
 	}
 }
 
-// NextBatch returns when a small batch of entries that nobody waits for is due, if the last one was at some time. That
-// is a multiple of Lag, which must not be 0. With Options.BatchBytes the groups take turns, so each has larger batches,
-// while a node has as many entries at a time.
+// NextBatch returns when the next small batch of entries that no one is waiting for is due, given the time of the last
+// batch. The result is a multiple of Lag, which must not be 0. With Options.BatchBytes, the groups take turns, so that
+// each has larger batches while the node handles the same number of entries at a time.
 func (m *Machine) NextBatch(last Time) Time {
 	tick := last/m.cfg.Lag + 1
 	if m.cfg.BatchBytes > 0 {
@@ -102,7 +107,7 @@ func (m *Machine) NextBatch(last Time) Time {
 	return tick * m.cfg.Lag
 }
 
-// catchUp finds the late voters, and lets the present Step send all that has been withheld, if that is due.
+// catchUp marks the late voters and, if a batch is due, lets the current Step send everything that has been withheld.
 func (m *Machine) catchUp() {
 	m.lead.catchUpAt = 0
 	if m.log.bytes >= m.cfg.BatchBytes || m.now >= m.NextBatch(m.lead.caughtUp) {
@@ -116,7 +121,7 @@ func (m *Machine) catchUp() {
 	}
 }
 
-// overdueRound returns the round for which a read has been waiting for Lag, or 0.
+// overdueRound returns a heartbeat round that a read has been waiting on for at least Lag, or 0.
 func (m *Machine) overdueRound() Round {
 	for i := range m.reads.list {
 		if r := &m.reads.list[i]; !r.known && r.need > m.lead.quorum && m.now >= r.until-m.cfg.OutcomeTimeout+m.cfg.Lag {
@@ -126,7 +131,8 @@ func (m *Machine) overdueRound() Round {
 	return 0
 }
 
-// repeatRound sends the newest round to a peer that was a spare when it began, if reads still wait for it.
+// repeatRound sends the newest round to a peer that was a spare when the round started, if reads are still waiting for
+// it.
 func (m *Machine) repeatRound(p *peer) {
 	switch l := &m.lead; {
 	case p.lag.round == l.round || l.quorum >= m.reads.want || m.cfg.Lag == 0:
@@ -137,10 +143,11 @@ func (m *Machine) repeatRound(p *peer) {
 	}
 }
 
-// noteWaiting notes that clients of a peer wait for this leader.
+// noteWaiting records that a peer's clients are waiting for this leader.
 func (m *Machine) noteWaiting(p *peer) { p.lag.waited = m.now + waitedFor }
 
-// noteAsking is noteWaiting for a read. An occasional one, as of a health check, must not double the messages for long.
+// noteAsking is like noteWaiting, but for a read. An occasional read, such as a health check, must not double the
+// number of messages for long.
 func (m *Machine) noteAsking(p *peer) {
 	p.lag.waited = min(max(p.lag.waited, m.now)+askedFor, m.now+waitedFor)
 }

@@ -2,18 +2,19 @@ package raft
 
 import "math"
 
-// A volatile replica (Options.Volatile) has no disk. It ends with its process and never returns, so each Save is durable at once. It keeps
-// entries only while another replica may lack them, and it keeps no snapshot: a peer that needs older entries gets a stream, which is a
-// snapshot that is sent while it is cut.
+// A volatile replica (Options.Volatile) has no disk. It dies with its process and never comes back, so every Save
+// counts as durable immediately. It only keeps entries while another replica may need them, and it keeps no snapshot. A
+// peer that needs older entries gets a stream, which is a snapshot that is sent while it is being taken.
 
 const (
-	// Streamed is SnapRef.Chunks of a stream. Its length is not known before its last chunk, and SnapRef.Sum is its number.
+	// Streamed is the SnapRef.Chunks of a stream, whose length is unknown until its last chunk. SnapRef.Sum holds the
+	// stream's number.
 	Streamed = math.MaxUint32
 
 	silentFor  = 3000 * Millisecond   // a peer that has not answered for this long is silent
-	stagnantIn = 10_000 * Millisecond // a stream of which no chunk is acknowledged in this time ends
+	stagnantIn = 10_000 * Millisecond // a stream is aborted if no chunk is acknowledged for this long
 
-	longestRest = 30_000 * Millisecond // between a stream that the backlog has not outlasted and the next one
+	maxStreamDelay = 30_000 * Millisecond // maximum delay before retrying a stream that outlasted the backlog
 )
 
 // SetBudget replaces Options.CacheBytes and Options.BacklogBytes.
@@ -21,7 +22,7 @@ func (m *Machine) SetBudget(cacheBytes, backlogBytes int) {
 	m.cfg.CacheBytes, m.cfg.BacklogBytes = cacheBytes, backlogBytes
 }
 
-// discard removes the applied entries that no peer needs, and those beyond the budgets. The log then begins after them.
+// discard removes applied entries that no peer needs or that exceed the budgets. The log then starts after them.
 func (m *Machine) discard() {
 	l, done := &m.log, m.beforeSeal(min(m.disk.tail, m.applied))
 	if l.first > done {
@@ -37,8 +38,8 @@ func (m *Machine) discard() {
 	}
 }
 
-// needless returns the index up to which no peer needs the entries, and the same for the peers that are not silent. A follower keeps the
-// entries that its leader keeps, because it may be the next one.
+// needless returns the index up to which no peer needs the entries, and the same index when silent peers are ignored. A
+// follower keeps the same entries as its leader, because it may become the next leader.
 func (m *Machine) needless() (ofAll, ofAnswering Index) {
 	if m.role != Leader {
 		return m.discarded, m.discarded
@@ -62,7 +63,7 @@ func (m *Machine) needless() (ofAll, ofAnswering Index) {
 
 func (m *Machine) silent(p *peer) bool { return m.now > p.heard+silentFor }
 
-// advertised returns Message.Match of a heartbeat or an Append: the last entry that a volatile leader has discarded.
+// advertised returns Message.Match for a heartbeat or an Append: the last entry that a volatile leader has discarded.
 func (m *Machine) advertised() Index {
 	if !m.cfg.Volatile {
 		return 0
@@ -70,24 +71,25 @@ func (m *Machine) advertised() Index {
 	return m.log.base.Index
 }
 
-// relax releases the memory of the entries of an idle group. A volatile replica cannot load them again, so it waits for discard.
-// A replica that applies in batches keeps its next one.
+// relax releases the memory of an idle group's entries. A volatile replica cannot reload them, so it waits for discard.
+// A replica that applies in batches keeps its next batch.
 func (m *Machine) relax() {
 	if m.log.first > m.log.last || !m.cfg.Volatile && (m.cfg.Lag == 0 || m.applied == m.log.last) {
 		m.log.relax()
 	}
 }
 
-// overfull reports whether a volatile follower must ignore further entries until it has applied some. Its leader repeats them.
+// overfull reports whether a volatile follower must ignore new entries until it has applied some. The leader will
+// resend them.
 func (m *Machine) overfull() bool {
 	return m.cfg.Volatile && m.applied < m.commit && m.log.bytes > m.cfg.BacklogBytes+m.cfg.TailBytes
 }
 
-// OwesStream reports whether this volatile replica leads a peer that waits for a stream. SnapWanted begins one, and View.Taking is true
-// until it has ended.
+// OwesStream reports whether this volatile replica is the leader of a peer that is waiting for a stream. SnapWanted
+// starts the stream, and View.Taking is true until it ends.
 func (m *Machine) OwesStream() bool { return m.unserved() != nil }
 
-// unserved returns a peer that waits for a stream, or nil.
+// unserved returns a peer that is waiting for a stream, or nil.
 func (m *Machine) unserved() *peer {
 	if m.config().Sealed || m.odd {
 		return nil
@@ -100,7 +102,7 @@ func (m *Machine) unserved() *peer {
 	return nil
 }
 
-// streams reports whether a peer receives a stream.
+// streams reports whether any peer is receiving a stream.
 func (m *Machine) streams() bool {
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; p.file != nil && !p.lost {
@@ -110,7 +112,8 @@ func (m *Machine) streams() bool {
 	return false
 }
 
-// beginStream orders a cut for a peer that waits for one. The number of the stream must exceed those of all earlier ones.
+// beginStream requests a snapshot for a peer that is waiting for a stream. number must be higher than that of every
+// earlier stream.
 func (m *Machine) beginStream(number uint64) {
 	p := m.unserved()
 	if p == nil || m.streams() {
@@ -124,14 +127,15 @@ func (m *Machine) beginStream(number uint64) {
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: *p.file})
 }
 
-// watchPeer runs at each heartbeat of a volatile leader. It ends a stream that is in vain, and looks for the end of the peer's log again. It
-// also probes a silent peer now and then: a learner that has never had an entry may have been dropped, and only an Append creates it again.
+// watchPeer runs at each heartbeat of a volatile leader. It aborts a stream that cannot succeed, and goes back to
+// finding the end of the peer's log. It also probes a silent peer occasionally, because a learner that never received
+// an entry may have been dropped, and only an Append recreates it.
 func (m *Machine) watchPeer(p *peer) {
 	switch silent := m.silent(p); {
 	case !m.cfg.Volatile:
-	case p.state == restoring && (silent || m.streamsInVain(p)):
-		if p.file != nil && p.file.Index < m.log.base.Index { // proposals get as long without waiting for this peer
-			p.streamAt = m.now + min(m.now-p.streamAt, longestRest)
+	case p.state == restoring && (silent || m.streamIsFutile(p)):
+		if p.file != nil && p.file.Index < m.log.base.Index { // let proposals run unthrottled for as long as it took
+			p.streamAt = m.now + min(m.now-p.streamAt, maxStreamDelay)
 		}
 		p.resumeAfter(m.log.last)
 	case silent && p.beats >= restoreBeats:
@@ -139,10 +143,11 @@ func (m *Machine) watchPeer(p *peer) {
 	}
 }
 
-// streamsInVain reports whether a peer does not take its stream, or could not continue after it, because the next entries are discarded.
-func (m *Machine) streamsInVain(p *peer) bool {
+// streamIsFutile reports whether a peer is not accepting its stream, or could not continue after it because the
+// following entries have been discarded.
+func (m *Machine) streamIsFutile(p *peer) bool {
 	return p.file != nil && (m.now > p.fed+stagnantIn || p.file.Index < m.log.base.Index)
 }
 
-// supersedes reports whether r is a later stream than o of the same leader.
+// supersedes reports whether r is a later stream than o from the same leader.
 func (r *SnapRef) supersedes(o *SnapRef) bool { return r.Chunks == Streamed && r.Sum > o.Sum }
