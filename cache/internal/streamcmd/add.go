@@ -33,8 +33,8 @@ const (
 	errAddedSign    = "ERR entries_added must be positive"
 )
 
-// parseID reads the id of an entry as Redis does. seq is the second part if the id has only the first one. With strict set, - and +
-// are no ids.
+// parseID parses an entry id as Redis does. seq is the sequence number to use if the id has none. If strict is set, -
+// and + are rejected.
 func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 	if len(arg) > 127 {
 		return id, false
@@ -54,7 +54,7 @@ func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 	return id, ok
 }
 
-// parseUnsigned reads a number like strtoull of C, which accepts blanks, a sign and leading zeros.
+// parseUnsigned parses a number like C's strtoull, which accepts leading whitespace, a sign and leading zeros.
 func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	if n, ok := resp.ParseInt(arg); ok {
 		return uint64(n), n >= 0
@@ -71,8 +71,8 @@ func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	return n, err == nil
 }
 
-// parseStrictID is parseID for commands that need the id of an entry. If it is invalid, parseStrictID appends the error to the
-// reply.
+// parseStrictID is like parseID, for commands that need a real entry id. If the id is invalid, it appends an error to
+// the reply.
 func parseStrictID(c *Call, arg []byte) (id stream.ID, ok bool) {
 	if id, ok = parseID(arg, 0, true); !ok {
 		c.Reply.Error(errStreamID)
@@ -80,7 +80,7 @@ func parseStrictID(c *Call, arg []byte) (id stream.ID, ok bool) {
 	return id, ok
 }
 
-// parseIDs appends several ids.
+// parseIDs parses args with parseStrictID, and appends them to ids.
 func parseIDs(c *Call, ids []stream.ID, args [][]byte) (all []stream.ID, ok bool) {
 	for _, arg := range args {
 		id, ok := parseStrictID(c, arg)
@@ -102,23 +102,24 @@ func appendIDText(dst []byte, id stream.ID) []byte {
 	return strconv.AppendUint(append(strconv.AppendUint(dst, id.Ms, 10), '-'), id.Seq, 10)
 }
 
-// addition has the arguments of XADD, and the first ones of XTRIM.
+// addition holds the arguments of XADD, or the subset that XTRIM shares.
 type addition struct {
 	trim     bool
 	how      stream.Trim
 	limited  bool
 	noCreate bool
 	id       stream.ID
-	auto     bool // the whole id is to be chosen
-	autoSeq  bool // or only its second part
+	auto     bool // generate the whole id
+	autoSeq  bool // generate only the sequence number
 	fieldsAt int
 
 	references stream.References
-	newOption  string // the first option that level 3 lacks, or ""
+	newOption  string // the first option that level 3 doesn't support, or ""
 	message    message
 }
 
-// parseAddition reads the arguments of XADD or XTRIM, and returns an error or "". With legacy set it knows only the options of level 3.
+// parseAddition parses the arguments of XADD or XTRIM, and returns an error message or "". If legacy is set, it only
+// accepts the options of feature level 3.
 func parseAddition(args [][]byte, adds, legacy bool) (a addition, fault string) {
 	i, chosen, ok := 2, false, false
 options:
@@ -207,10 +208,10 @@ func AdditionLevel(adds bool) func([][]byte) (int, string) {
 	}
 }
 
-// quickTrim is the number of entries that XADD can remove without becoming slow.
+// quickTrim is how many entries XADD can remove without counting as slow.
 const quickTrim = 200
 
-// trimStream removes the oldest entries, and returns their number.
+// trimStream removes the oldest entries, and returns how many it removed.
 func (c *Call) trimStream(o *openedStream, a *addition) int64 {
 	how := a.how
 	if how.Nodes && !a.limited {
@@ -260,7 +261,7 @@ func XAdd(c *Call) {
 	id, fault := a.next(c, o.Last)
 	if fault != "" {
 		if m.producer != nil {
-			c.closeUnheard(o, 0) // repeats may have forgotten names
+			c.closeUnheard(o, 0) // replyIfDuplicate may have forgotten expired names
 		}
 		c.Reply.Error(fault)
 		return
@@ -285,7 +286,7 @@ func XAdd(c *Call) {
 	appendStreamID(c.Reply, id)
 }
 
-// next returns the id of the new entry, or an error. last is the greatest id so far.
+// next returns the new entry's id, or an error message. last is the highest id so far.
 func (a *addition) next(c *Call, last stream.ID) (id stream.ID, fault string) {
 	after, more := last.Next()
 	switch {
@@ -320,7 +321,7 @@ func XTrim(c *Call) {
 	if o.exists {
 		removed = c.trimStream(o, &a)
 	}
-	if removed == 0 { // the trim may have deleted an empty node, which Redis does not count as a change
+	if removed == 0 { // the trim may have deleted an empty node, which Redis doesn't count as a change
 		o.quiet, o.event = true, module.NoEvent
 	}
 	if removed > 0 || o.Nodes < nodes {

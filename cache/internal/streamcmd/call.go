@@ -7,48 +7,48 @@ import (
 	"duva/cache/types"
 )
 
-// Call is a command on streams that is being executed. The keyspace uses one Call for many commands, so they allocate nothing.
+// Call is a stream command being executed. The keyspace reuses one Call for many commands, so that they don't allocate.
 type Call struct {
 	module.Request
 	Keyspace
 	Settings *Settings
-	Keys     int  // their number
-	Legacy   bool // the call is from a log entry below level 4, and keeps the effect that it had on that level
+	Keys     int  // the number of keys
+	Legacy   bool // the call is from a log entry below level 4, and must behave as it did then
 
-	MostPending int64 // limits the pending entries of all groups of a stream
+	MostPending int64 // limits a stream's pending entries, across all groups
 	Bounded     bool  // Keyspace.Takes can fail
-	Rations     bool  // XREADGROUP then delivers fewer entries; below level 9 it fails
+	Rations     bool  // XREADGROUP then delivers fewer entries; below level 9, it fails instead
 
-	Effects *replicacmd.Writer // nil: nobody needs them
+	Effects *replicacmd.Writer // receives the effects for Redis replicas; nil if there is no need
 
-	value  *types.Container // that was read last
+	value  *types.Container // the container that was read last
 	opened openedStream
 }
 
-// Keyspace is what the commands may ask of the keyspace.
+// Keyspace is the part of the keyspace that the commands can use.
 type Keyspace interface {
 	module.Containers
 
-	// Memory returns the working memory for a key. It remembers positions in streams, so each owner of keys has its own.
+	// Memory returns the scratch memory for a key. It caches positions in streams, so each owner of keys has its own.
 	Memory(key int) *stream.Memory
 
-	// Below is that of cache.Call.
+	// Below is the same as cache.Call.Below.
 	Below(level int) bool
 
-	// Labor reports that the call has done more than its arguments suggest, so that SLOWLOG needs its time.
+	// Labor signals that the call did more work than its arguments suggest, so that it is timed for SLOWLOG.
 	Labor()
 
-	// Takes is that of module.Keyspace.
+	// Takes is the same as module.Keyspace.Takes.
 	Takes(working, kept int) bool
 
-	// Reuse frees the old cells of the blocks that have grown in a key. Nothing may refer to their bytes any more.
+	// Reuse frees the old cells of a key's blocks that have grown. Nothing may still point into them.
 	Reuse(key int)
 
-	// Affords returns how often a Bounded call could take some memory.
+	// Affords returns how many times a Bounded call could take this much memory.
 	Affords(working, kept int) int64
 }
 
-// Settings are those of cache.StreamSettings.
+// Settings has the same fields as cache.StreamSettings.
 type Settings struct {
 	Nodes  stream.NodeLimit
 	Window stream.Window
@@ -62,7 +62,7 @@ func (c *Call) read(key int) (st stream.Stream, exists, ok bool) {
 	return st, exists, ok
 }
 
-// peek is read without a reply, and without an effect on counters.
+// peek is like read, but doesn't reply or update any counters.
 func (c *Call) peek(key int) (st stream.Stream, exists, ok bool) { return c.streamIn(key, c.Peek(key)) }
 
 func (c *Call) streamIn(key int, v *types.Container) (st stream.Stream, exists, ok bool) {
@@ -78,12 +78,12 @@ type openedStream struct {
 	value  *types.Container
 	key    int
 	exists bool   // the key existed before the command
-	event  string // see module.Change, also for quiet
+	event  string // for event and quiet, see module.Change
 	quiet  bool
 }
 
-// openStream opens a stream for writing. If the key does not exist, the command may call createStream. The result is valid until the next
-// openStream.
+// openStream opens a stream for writing. If the key doesn't exist, the command may call createStream. The result is
+// valid until the next call to openStream.
 func (c *Call) openStream(key int) (o *openedStream, ok bool) {
 	o = &c.opened
 	if o.value = c.Write(key); o.value == nil {
@@ -94,7 +94,7 @@ func (c *Call) openStream(key int) (o *openedStream, ok bool) {
 	return o, true
 }
 
-// openExisting is openStream for the first key of a command that needs a stream.
+// openExisting opens the first key like openStream, and replies with an error if it doesn't exist.
 func (c *Call) openExisting() (o *openedStream, ok bool) {
 	if o, ok = c.openStream(0); ok && !o.exists {
 		c.Reply.Error(module.ErrNoKey)
@@ -103,7 +103,7 @@ func (c *Call) openExisting() (o *openedStream, ok bool) {
 	return o, ok
 }
 
-// createStream creates the stream of a key that does not exist.
+// createStream creates the stream for a key that doesn't exist.
 func (c *Call) createStream(o *openedStream) {
 	o.Create()
 	if w := c.Settings.Window; w != (stream.Window{}) && !o.Legacy {

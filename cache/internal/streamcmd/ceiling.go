@@ -11,14 +11,14 @@ const errMostPending = "OOM a stream cannot have more than %d pending entries: a
 
 // fitsPending reports whether a stream has room for n more pending entries.
 func (c *Call) fitsPending(o *openedStream, n int64) bool {
-	if n == 0 || int64(o.value.Len())+n <= c.MostPending { // each pending entry is among the elements
+	if n == 0 || int64(o.value.Len())+n <= c.MostPending { // the container's length includes every pending entry
 		return true
 	}
 	o.EachGroup(func(_ []byte, g stream.Group) { n += int64(o.PendingOf(g, stream.Consumer{})) })
 	return n <= c.MostPending
 }
 
-// needPending is fitsPending that appends the error to the reply.
+// needPending is like fitsPending, but appends an error to the reply if they don't fit.
 func (c *Call) needPending(o *openedStream, n int64) bool {
 	fits := c.fitsPending(o, n)
 	if !fits {
@@ -28,15 +28,15 @@ func (c *Call) needPending(o *openedStream, n int64) bool {
 }
 
 const (
-	deliveredBytes = 64  // of a pending entry, in its group and at its consumer
-	workingBytes   = 96  // of its id and its reply
-	resizedBytes   = 640 // with CLAIM, also of the blocks that grow for it; their old cells remain for the command
+	deliveredBytes = 64  // per pending entry, in its group's and its consumer's lists
+	workingBytes   = 96  // per entry, for its id and its reply
+	resizedBytes   = 640 // with CLAIM, also covers growing blocks, whose old cells stay until the command ends
 )
 
-// needDelivery is needPending for the new entries that XREADGROUP would deliver with a count. Without Rations, it
-// also claims their memory.
+// needDelivery is like needPending, for the new entries that XREADGROUP would deliver with this count. Without Rations,
+// it also reserves their memory.
 func (c *Call) needDelivery(g *openedGroup, count int64) bool {
-	most := min(count, g.Length) * int64(c.Keys) // the command may name the same key several times
+	most := min(count, g.Length) * int64(c.Keys) // the command may list the same key several times
 	first, more := g.group.Last.Next()
 	if more && c.Bounded && !c.Rations {
 		n := int64(0)
@@ -54,8 +54,8 @@ func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 	return c.needPending(g.openedStream, min(most, g.Count(first, stream.MaxID)))
 }
 
-// ration returns how many entries XREADGROUP may deliver. A consumer that is refused would ask for the same backlog
-// again and again, so it gets the entries that fit, and the others with its next call.
+// ration returns how many entries XREADGROUP may deliver. If a consumer were rejected, it would keep asking for the
+// same backlog, so it gets the entries that fit now, and the rest on its next call.
 func (c *Call) ration(o *reading) int64 {
 	if !c.Bounded || !c.Rations || o.silent && !o.claims {
 		return math.MaxInt64
@@ -63,7 +63,7 @@ func (c *Call) ration(o *reading) int64 {
 	return c.Affords(o.workingBytes(), deliveredBytes)
 }
 
-// takeRation claims the memory of n entries. One entry is delivered even without a ration, and claims nothing.
+// takeRation reserves memory for n entries. If the ration is 0, one entry is delivered anyway, and reserves nothing.
 func (c *Call) takeRation(o *reading, n int, ration int64) {
 	if ration > 0 && ration < math.MaxInt64 {
 		c.Takes(n*o.workingBytes(), n*deliveredBytes)
@@ -77,8 +77,9 @@ func (o *reading) workingBytes() int {
 	return workingBytes
 }
 
-// deliverNew makes new entries pending, in parts. Unless the consumer is the newest one, they are inserted one by one,
-// and the old cells of the growing blocks would take ten times as much memory as they do.
+// deliverNew makes new entries pending, in chunks. Unless the consumer is the newest one, the entries are inserted one
+// at a time, and without chunking, the old cells of the growing blocks would take ten times as much memory as the
+// entries.
 func (c *Call) deliverNew(g *openedGroup, consumer stream.Consumer, ids []stream.ID) {
 	const part = 4096
 	for ; len(ids) > part; ids = ids[part:] {

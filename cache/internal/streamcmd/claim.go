@@ -8,7 +8,8 @@ import (
 	"duva/resp"
 )
 
-// XNACK releases pending entries, and XREADGROUP CLAIM delivers these, and those that have been pending for too long.
+// XNACK releases pending entries. XREADGROUP CLAIM delivers released entries, and those that have been pending for too
+// long.
 
 const (
 	errNackMode    = "ERR mode must be SILENT, FAIL, or FATAL"
@@ -18,15 +19,15 @@ const (
 	errNackRetries = "ERR Invalid RETRYCOUNT value, must be >= 0"
 )
 
-// release has the arguments of XNACK.
+// release holds the arguments of XNACK.
 type release struct {
 	ids    [][]byte
-	count  int64 // the new number of deliveries, or -1: it follows from the old one
-	silent bool  // the last delivery does not count
-	force  bool  // entries that are not pending are released, too
+	count  int64 // the new delivery count, or -1 to derive it from the old one
+	silent bool  // don't count the last delivery
+	force  bool  // also release entries that are not pending
 }
 
-// parseRelease reads the arguments of XNACK, and returns an error or "".
+// parseRelease parses the arguments of XNACK, and returns an error message or "".
 func parseRelease(args [][]byte) (r release, fault string) {
 	r.count, r.silent = -1, module.Is(args[0], "silent")
 	if module.Is(args[0], "fatal") {
@@ -101,15 +102,15 @@ func XNack(c *Call) {
 	c.closeGroup(&g)
 }
 
-// hasEntry reports whether an entry exists, and counts the search.
+// hasEntry reports whether an entry exists, and charges the work for the lookup.
 func (c *Call) hasEntry(st *stream.Stream, id stream.ID) bool {
 	c.Spend(module.NodeWork)
 	_, ok := st.Find(id)
 	return ok
 }
 
-// claimIdle delivers pending entries that have been idle for long enough, and appends them to the reply. It returns their number. An entry that
-// was deleted stays with its consumer.
+// claimIdle delivers the pending entries that have been idle for long enough, appends them to the reply, and returns
+// how many there were. An entry that has been deleted stays with its consumer.
 func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 	if !g.group.Ordered() {
 		g.Order(&g.group)
@@ -137,7 +138,7 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 	return len(claimed)
 }
 
-// oneMore returns the number of deliveries after another one. XNACK FATAL sets the greatest number, which stays.
+// oneMore increments a delivery count. It saturates at the maximum, which XNACK FATAL sets.
 func oneMore(c *Call, deliveries int64) int64 {
 	if deliveries == math.MaxInt64 && !c.Legacy {
 		return deliveries
@@ -145,8 +146,8 @@ func oneMore(c *Call, deliveries int64) int64 {
 	return deliveries + 1
 }
 
-// claimableAt returns the first time at which a group has an entry that has been pending for some milliseconds. ok is false if that
-// never happens without another command.
+// claimableAt returns the earliest time at which one of a group's entries will have been pending for idle milliseconds.
+// ok is false if that cannot happen without another command.
 func claimableAt(st *stream.Stream, g stream.Group, idle int64) (at int64, ok bool) {
 	st.EachOldest(g, func(p stream.Pending) bool {
 		_, exists := st.Find(p.ID)

@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// The commands that delete entries with regard to the groups that refer to them.
+// The commands that delete entries while taking their consumer groups into account.
 
 const (
 	errIDCount    = "ERR Number of IDs must be a positive integer"
@@ -16,14 +16,14 @@ const (
 	errMissingIDs = "ERR IDS option is required"
 )
 
-// The replies of XDELEX and XACKDEL for an id.
+// The per-id replies of XDELEX and XACKDEL.
 const (
 	entryMissing = -1
 	entryDeleted = 1
 	entryNeeded  = 2
 )
 
-// referencesOf reads one of the options KEEPREF, DELREF and ACKED.
+// referencesOf parses one of the options KEEPREF, DELREF and ACKED.
 func referencesOf(arg []byte) (how stream.References, ok bool) {
 	switch {
 	case module.Is(arg, "delref"):
@@ -34,7 +34,7 @@ func referencesOf(arg []byte) (how stream.References, ok bool) {
 	return stream.KeepReferences, module.Is(arg, "keepref")
 }
 
-// cutIDs reads "IDS count id ..." at the beginning of some arguments. It returns one of the two errors, or "".
+// cutIDs parses "IDS count id ..." at the start of args. errText is invalid, tooFew or "".
 func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, fault string) {
 	switch n, ok := resp.ParseInt(args[1]); {
 	case !ok || n < 1:
@@ -49,11 +49,11 @@ func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, fault st
 // deletion counts the effects of XDELEX or XACKDEL.
 type deletion struct {
 	how              stream.References
-	deleted, changes int // changes are those of groups only
+	deleted, changes int // changes only counts changes to groups
 }
 
-// begin reads the options of XDELEX or XACKDEL, appends the ids to a list, and begins the reply. It returns false if the reply is
-// complete: the options are invalid, or the stream or its group was not found.
+// begin parses the options of XDELEX or XACKDEL, appends the ids to ids, and starts the reply. It returns false if the
+// reply is already complete, because the options are invalid or the stream or group was not found.
 func (d *deletion) begin(c *Call, ids []stream.ID, args [][]byte, found bool) (all []stream.ID, ok bool) {
 	var named [][]byte
 	fault := ""
@@ -100,7 +100,7 @@ func (d *deletion) discard(c *Call, o *openedStream, id stream.ID) stream.Outcom
 	return outcome
 }
 
-// close stores the stream if it has changed. Clients learn only of entries that were deleted.
+// close stores the stream if it has changed. Clients are only notified if entries were deleted.
 func (d *deletion) close(c *Call, o *openedStream) {
 	if o.event, o.quiet = "xdel", d.deleted == 0; o.quiet {
 		o.event = module.NoEvent
@@ -155,7 +155,7 @@ func XAckDel(c *Call) {
 		if d.changes++; d.discard(c, g.openedStream, id) == stream.Needed {
 			c.Reply.Int(entryNeeded)
 		} else {
-			c.Reply.Int(entryDeleted) // also if the entry was pending only
+			c.Reply.Int(entryDeleted) // even if the entry only existed in the pending list
 		}
 	}
 	d.close(c, g.openedStream)

@@ -4,8 +4,8 @@ import (
 	"duva/cache/stream"
 )
 
-// The functions of this file describe changes in commands that Redis and Valkey both have: see package replicacmd. They do
-// nothing without Call.Effects.
+// The functions in this file express changes as commands that both Redis and Valkey support; see package replicacmd.
+// They do nothing unless Call.Effects is set.
 
 func (c *Call) writeIDs(ids ...stream.ID) {
 	var room [41]byte
@@ -14,7 +14,7 @@ func (c *Call) writeIDs(ids ...stream.ID) {
 	}
 }
 
-// sendEntry describes a new entry.
+// sendEntry replicates a new entry.
 func (c *Call) sendEntry(id stream.ID, fields [][]byte, m *message) {
 	if c.Effects == nil {
 		return
@@ -28,14 +28,15 @@ func (c *Call) sendEntry(id stream.ID, fields [][]byte, m *message) {
 	}
 }
 
-// sendExtended sends a command that only Redis has as it is.
+// sendExtended replicates a command verbatim that only Redis supports.
 func (c *Call) sendExtended() {
 	if c.Effects != nil && c.Effects.Sink.UseExtendedStreams() {
 		c.Effects.Command(c.Args)
 	}
 }
 
-// trimAndSend is TrimWith. The replica may have other nodes, so it gets the exact length.
+// trimAndSend calls TrimWith, and replicates the result. The replica's node boundaries may differ, so it is sent the
+// exact length.
 func (c *Call) trimAndSend(o *openedStream, t stream.Trim, how stream.References) (removed int64, lookups int) {
 	if c.Effects == nil {
 		return o.TrimWith(t, how)
@@ -57,7 +58,7 @@ func (c *Call) trimAndSend(o *openedStream, t stream.Trim, how stream.References
 	return removed, lookups
 }
 
-// sendDiscarded describes the outcome of stream.Stream.Discard.
+// sendDiscarded replicates the outcome of stream.Stream.Discard.
 func (c *Call) sendDiscarded(o *openedStream, id stream.ID, how stream.References, outcome stream.Outcome) {
 	if c.Effects == nil {
 		return
@@ -79,7 +80,7 @@ func (c *Call) sendForgotten(o *openedStream, ids ...stream.ID) {
 	o.EachGroup(func(name []byte, _ stream.Group) { c.sendAcknowledged(name, ids...) })
 }
 
-// sendAcknowledged describes entries that are no longer pending in a group.
+// sendAcknowledged replicates that entries are no longer pending in a group.
 func (c *Call) sendAcknowledged(group []byte, ids ...stream.ID) {
 	if c.Effects != nil {
 		c.Effects.Begin("XACK", 2+len(ids)).Bytes(c.Key(0), group)
@@ -87,7 +88,7 @@ func (c *Call) sendAcknowledged(group []byte, ids ...stream.ID) {
 	}
 }
 
-// sendDelivered describes entries that are pending for a consumer, with the time and the count of their deliveries.
+// sendDelivered replicates that entries are pending for a consumer, with their delivery time and count.
 func (c *Call) sendDelivered(g *openedGroup, consumer []byte, time, count int64, ids ...stream.ID) {
 	if c.Effects != nil {
 		c.Effects.Begin("XCLAIM", 10+len(ids)).Bytes(c.Key(g.key), g.name, consumer).Int(0)
@@ -96,14 +97,14 @@ func (c *Call) sendDelivered(g *openedGroup, consumer []byte, time, count int64,
 	}
 }
 
-// sendConsumer describes a new consumer.
+// sendConsumer replicates a new consumer.
 func (c *Call) sendConsumer(g *openedGroup, name []byte) {
 	if c.Effects != nil {
 		c.Effects.Begin("XGROUP", 4).Word("CREATECONSUMER").Bytes(c.Key(g.key), g.name, name)
 	}
 }
 
-// sendGroup describes a new group.
+// sendGroup replicates a new group.
 func (c *Call) sendGroup(name []byte, g stream.Group) {
 	if c.Effects != nil {
 		c.Effects.Begin("XGROUP", 7).Word("CREATE").Bytes(c.Key(0), name)
@@ -112,7 +113,7 @@ func (c *Call) sendGroup(name []byte, g stream.Group) {
 	}
 }
 
-// sendPosition describes how far a group has read.
+// sendPosition replicates how far a group has read.
 func (c *Call) sendPosition(key int, name []byte, g stream.Group) {
 	if c.Effects != nil {
 		c.Effects.Begin("XGROUP", 6).Word("SETID").Bytes(c.Key(key), name)

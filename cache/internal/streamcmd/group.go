@@ -8,7 +8,7 @@ import (
 	"duva/cache/stream"
 )
 
-// Groups of consumers. As in Redis, clients that watch a stream learn nothing of changes of its groups.
+// Consumer groups. As in Redis, changes to a stream's groups are invisible to clients that watch the stream.
 
 const (
 	errBusyGroup   = "BUSYGROUP Consumer Group name already exists"
@@ -26,13 +26,13 @@ const (
 
 const eventNewConsumer = "xgroup-createconsumer"
 
-// openedGroup is a group that a command may change, with its stream.
+// openedGroup is a group that a command may change, along with its stream.
 type openedGroup struct {
 	*openedStream
 	group   stream.Group
 	name    []byte
 	changes int
-	touched bool // it has changed in a way that is not worth a dump
+	touched bool // it has a change that must be stored, but doesn't count toward an RDB save
 }
 
 // open finds a group in an open stream, and reports whether it exists.
@@ -43,8 +43,8 @@ func (g *openedGroup) open(o *openedStream, name []byte) (found bool) {
 	return found
 }
 
-// openGroup opens a group and counts a hit or miss, as for a reading command. found is false if the key or the group does not
-// exist.
+// openGroup opens a group, and counts a hit or miss as a read command would. found is false if the key or the group
+// doesn't exist.
 func (c *Call) openGroup(k int, name []byte, o *openedGroup) (found, ok bool) {
 	if v := c.Read(k); v != nil && v.Len() == 0 {
 		return false, true
@@ -53,7 +53,7 @@ func (c *Call) openGroup(k int, name []byte, o *openedGroup) (found, ok bool) {
 	return ok && o.open(st, name), ok
 }
 
-// needGroup is openGroup for a group that must exist. format is that of appendNoGroup.
+// needGroup is like openGroup, but replies with an error if the group doesn't exist. format is as in appendNoGroup.
 func (c *Call) needGroup(k int, name []byte, o *openedGroup, format string) bool {
 	found, ok := c.openGroup(k, name, o)
 	if ok && !found {
@@ -62,7 +62,7 @@ func (c *Call) needGroup(k int, name []byte, o *openedGroup, format string) bool
 	return found
 }
 
-// closeGroup stores a group without an event, if it has changed.
+// closeGroup stores a group if it has changed, without raising an event.
 func (c *Call) closeGroup(o *openedGroup) {
 	if o.changes > 0 || o.touched {
 		o.SetGroup(o.group, o.name)
@@ -71,7 +71,8 @@ func (c *Call) closeGroup(o *openedGroup) {
 	}
 }
 
-// appendNoGroup appends the error for a missing group. format shows the key and then the group, as C does: up to a zero byte.
+// appendNoGroup appends the error for a missing group. format takes the key and then the group. Both are cut off at a
+// zero byte, as in C.
 func appendNoGroup(c *Call, format string, k int, group []byte) {
 	c.Reply.Error(noGroupText(format, c.Key(k), group))
 }
@@ -80,8 +81,8 @@ func noGroupText(format string, key, group []byte) string {
 	return "NOGROUP " + fmt.Sprintf(format, module.UntilZero(key), module.UntilZero(group))
 }
 
-// takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen, and with active set
-// that it has got entries.
+// takeConsumer returns the named consumer, creating it if necessary. It updates the consumer's seen time and, if active
+// is set, the time when it last received entries.
 func (c *Call) takeConsumer(o *openedGroup, name []byte, active bool) (consumer stream.Consumer) {
 	ok := false
 	if o.touched = true; active {
@@ -102,11 +103,11 @@ func (c *Call) takeConsumer(o *openedGroup, name []byte, active bool) (consumer 
 	return consumer
 }
 
-// seenLately is the age in milliseconds up to which a consumer that begins to wait keeps the time of its last attempt. So a consumer that waits
-// after each entry causes no second entry in a log.
+// seenLately is the age, in milliseconds, up to which a consumer's seen time is left unchanged when it starts blocking.
+// That way, a consumer that blocks after every message doesn't cause a second log entry each time.
 const seenLately = 1000
 
-// waitsUnnoticed reports whether a consumer exists, and would stay as it is if it began to wait.
+// waitsUnnoticed reports whether a consumer exists, and can start blocking without being changed.
 func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now int64) bool {
 	consumer, ok := st.Consumer(g, name)
 	return ok && now-consumer.Seen < seenLately
@@ -144,8 +145,8 @@ func XReadGroup(c *Call) {
 	for k := range c.Keys {
 		if c.Keys > 1 {
 			c.openGroup(k, o.group, &g)
-		} else { // it is open
-			c.Read(k) // Redis counts it twice, too
+		} else { // the only key is already open
+			c.Read(k) // Redis also counts the read twice
 		}
 		if after[k] != stream.MaxID {
 			c.deliverAgain(&g, &o, after[k])
@@ -164,8 +165,9 @@ func XReadGroup(c *Call) {
 	c.insertStreams(from, served)
 }
 
-// deliver replies with entries that the consumer claims, and those that the group has not delivered yet. It returns false if there are none.
-// Nothing may follow them in the reply if last is set: then a long reply has a remainder.
+// deliver replies with the entries that the consumer claims, and those that the group has not delivered yet. It returns
+// false if there are none. last means that nothing follows them in the reply, so the rest of a long reply can be
+// encoded later.
 func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	fresh := g.group.Last.Less(g.Last)
 	if !fresh && !o.claims {
@@ -212,14 +214,14 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	}
 	c.sendPosition(g.key, g.name, g.group)
 	if encoded < len(ids) {
-		rest := rest // the only one that stays in memory
+		rest := rest // only this copy escapes to the heap
 		rest.from, rest.left = ids[encoded], int64(len(ids)-encoded)
 		c.Remain(g.key, g.value, rest.encode)
 	}
 	return true
 }
 
-// deliverAgain replies with pending entries of a consumer, behind an id.
+// deliverAgain replies with a consumer's pending entries after the given id.
 func (c *Call) deliverAgain(g *openedGroup, o *reading, after stream.ID) {
 	c.beginStream(g.key)
 	consumer := c.takeConsumer(g, o.consumer, false)
@@ -270,12 +272,12 @@ func XAck(c *Call) {
 	c.closeGroup(&g)
 }
 
-// badSubcommand appends the error for a subcommand that does not accept its arguments.
+// badSubcommand appends the error for a subcommand with invalid arguments.
 func (c *Call) badSubcommand(container string) {
 	c.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try " + container + " HELP.")
 }
 
-// parseGroupOptions reads the arguments of XGROUP behind the id.
+// parseGroupOptions parses the arguments of XGROUP that follow the id.
 func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool) {
 	read = stream.Unknown
 	for args := c.Args[5:]; len(args) > 0; args = args[1:] {
@@ -298,8 +300,8 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 	return create, read, true
 }
 
-// openForGroups opens the stream of XGROUP. If it does not exist, openForGroups replies with an error, unless the command creates
-// it.
+// openForGroups opens the stream for XGROUP. If the stream doesn't exist, it replies with an error, unless creates is
+// set.
 func (c *Call) openForGroups(event string, creates bool) (o *openedStream, ok bool) {
 	if o, ok = c.openStream(0); !ok {
 		return nil, false
@@ -312,7 +314,7 @@ func (c *Call) openForGroups(event string, creates bool) (o *openedStream, ok bo
 	return o, true
 }
 
-// openNamedGroup is openForGroups for the subcommands whose group must exist.
+// openNamedGroup is like openForGroups, for the subcommands whose group must exist.
 func (c *Call) openNamedGroup(event string) (o *openedStream, g stream.Group, ok bool) {
 	if o, ok = c.openForGroups(event, false); !ok {
 		return nil, g, false
@@ -323,7 +325,7 @@ func (c *Call) openNamedGroup(event string) (o *openedStream, g stream.Group, ok
 	return o, g, ok
 }
 
-// plausible limits the option ENTRIESREAD to the number of entries that the stream has ever had.
+// plausible caps the ENTRIESREAD option at the number of entries ever added to the stream.
 func (o *openedStream) plausible(read int64) int64 {
 	if o.Legacy {
 		return read

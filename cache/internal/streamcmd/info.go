@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// XINFO returns facts about a stream, its groups and their consumers.
+// XINFO describes a stream, its groups and their consumers.
 
 // needStream opens a stream for XINFO. If it does not exist, needStream appends the error to the reply.
 func (c *Call) needStream() (st stream.Stream, ok bool) {
@@ -37,7 +37,7 @@ func XInfoGroups(c *Call) {
 	})
 }
 
-// appendProgress appends three fields: how far a group has come.
+// appendProgress appends the three fields that show how far a group has read.
 func appendProgress(r *resp.Reply, st *stream.Stream, g stream.Group) {
 	r.BulkString("last-delivered-id")
 	appendStreamID(r, g.Last)
@@ -84,7 +84,7 @@ func XInfoConsumers(c *Call) {
 	})
 }
 
-// fieldsOf returns the number of fields in a map, of which some are unknown to calls below level 4.
+// fieldsOf returns the number of fields in a reply map. The recent ones are omitted below level 4.
 func fieldsOf(st *stream.Stream, old, recent int) int {
 	if st.Legacy {
 		return old
@@ -153,11 +153,11 @@ func XInfoStream(c *Call) {
 	}
 }
 
-// exactRadixLevel is the first level on which radix-tree-nodes is exact for a very long stream, too. A script in an
-// older entry may have stored the estimate.
+// exactRadixLevel is the first level at which radix-tree-nodes is exact even for a very long stream. Older entries must
+// keep the estimate, because a script may have stored it.
 const exactRadixLevel = 11
 
-// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has.
+// radixNodes returns the radix-tree-nodes field, which describes a structure that only Redis has.
 func (c *Call) radixNodes(st *stream.Stream) int {
 	if c.Below(exactRadixLevel) {
 		return st.RadixNodes()
@@ -193,7 +193,8 @@ func (c *Call) appendFull(st *stream.Stream, count int64) {
 	})
 }
 
-// appendPendingList appends the number of pending entries of a group or one of its consumers, and then the first ones.
+// appendPendingList appends the number of pending entries of a group or of one of its consumers, followed by the first
+// count of them.
 func appendPendingList(c *Call, st *stream.Stream, g stream.Group, of stream.Consumer, count int64) {
 	r := c.Reply
 	r.BulkString("pel-count")

@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// The commands for entries that a group has delivered, but nobody has acknowledged.
+// The commands for entries that have been delivered but not acknowledged.
 
 const (
 	errClaimIdle     = "ERR Invalid min-idle-time argument for XCLAIM"
@@ -99,7 +99,8 @@ func XPending(c *Call) {
 	c.Reply.InsertArray(mark, n)
 }
 
-// appendPendingSummary replies with the number of pending entries, the ids of the first and the last one, and the number for each consumer.
+// appendPendingSummary replies with the number of pending entries, the first and last ids, and the count for each
+// consumer.
 func appendPendingSummary(r *resp.Reply, st *stream.Stream, g stream.Group) {
 	r.Array(4)
 	n := st.PendingOf(g, stream.Consumer{})
@@ -125,23 +126,23 @@ func appendPendingSummary(r *resp.Reply, st *stream.Stream, g stream.Group) {
 	r.InsertArray(from, consumers)
 }
 
-// claim is a running XCLAIM or XAUTOCLAIM.
+// claim holds the state of an XCLAIM or XAUTOCLAIM in progress.
 type claim struct {
 	openedGroup
 	consumer stream.Consumer
 	known    bool // consumer is set
 	name     []byte
-	idle     int64            // entries that were delivered later are left out
-	at       int64            // the new time of the delivery
-	count    int64            // the new number of deliveries, or -1: one more
+	idle     int64            // entries that have been idle for less than this are skipped
+	at       int64            // the new delivery time
+	count    int64            // the new delivery count, or -1 to increment it
 	justID   bool             // reply with ids only, and do not count a delivery
 	claimed  int              // entries in the reply
-	taken    []stream.Pending // those that deliver has yet to give to the consumer
-	gone     []stream.ID      // pending entries that do not exist any more
+	taken    []stream.Pending // entries that deliver has yet to assign to the consumer
+	gone     []stream.ID      // pending entries that no longer exist
 }
 
-// take gives a pending entry to the consumer and appends it to the reply. If the entry does not exist any more, it is no longer
-// pending.
+// take claims a pending entry for the consumer, and appends it to the reply. If the entry no longer exists, it is
+// removed from the pending list instead.
 func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	c.Spend(module.ScoreWork)
 	e, exists := l.Find(p.ID)
@@ -174,7 +175,7 @@ func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	l.changes++
 }
 
-// close stores the group. The consumer was seen, even if it has got nothing.
+// close stores the group. The consumer counts as seen even if it claimed nothing.
 func (l *claim) close(c *Call) {
 	if !l.known && !l.Legacy {
 		c.takeConsumer(&l.openedGroup, l.name, false)
@@ -182,13 +183,14 @@ func (l *claim) close(c *Call) {
 	c.closeGroup(&l.openedGroup)
 }
 
-// deliver gives the consumer the entries that it has taken.
+// deliver assigns the entries collected by take to the consumer.
 func (l *claim) deliver() {
 	l.Deliver(l.group, l.consumer, l.taken...)
 	l.taken = l.taken[:0]
 }
 
-// takeFrom takes pending entries from an id on, until it has found count of them. It returns the id at which to continue, or 0-0 at the end.
+// takeFrom claims pending entries starting at id from, until it has found count of them. It returns the id at which to
+// continue, or 0-0 if it reached the end.
 func (l *claim) takeFrom(c *Call, from stream.ID, count int64) (next stream.ID) {
 	defer l.deliver()
 	var few [64]stream.Pending
@@ -248,14 +250,15 @@ func XClaim(c *Call) {
 		}
 		if pending || force {
 			l.take(c, p, !pending)
-			l.deliver() // the same id may follow
+			l.deliver() // the same id may be listed again
 		}
 	}
 	c.Reply.InsertArray(from, l.claimed)
 	l.close(c)
 }
 
-// parseOptions reads the arguments of XCLAIM behind the ids. If they are invalid, it appends the error to the reply.
+// parseOptions parses the arguments of XCLAIM that follow the ids. If they are invalid, it appends an error to the
+// reply.
 func (l *claim) parseOptions(c *Call, args [][]byte) (force bool, last stream.ID, ok bool) {
 	number := func(name string) (n int64, ok bool) {
 		if n, ok = resp.ParseInt(args[1]); !ok {

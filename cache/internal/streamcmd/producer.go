@@ -8,7 +8,7 @@ import (
 	"duva/persist/rdb"
 )
 
-// The names by which XADD recognises a message that its producer sends again.
+// Idempotent producers: XADD uses a message's name (idempotent id) to detect that it has been resent.
 
 const (
 	errNamedTwice    = "ERR syntax error, IDMP/IDMPAUTO specified multiple times"
@@ -22,16 +22,16 @@ const (
 	errNoMessage     = "ERR No such message in stream"
 )
 
-// ErrOtherEntry is the reply to XIDMPRECORD if the stream remembers the message with another entry.
+// ErrOtherEntry is the reply to XIDMPRECORD if the stream already maps the message to a different entry.
 const ErrOtherEntry = "ERR IID already exists for this producer with a different stream ID"
 
-// message has the option IDMP or IDMPAUTO of XADD.
+// message holds XADD's IDMP or IDMPAUTO option.
 type message struct {
-	producer []byte // nil: the command has no such option
-	name     []byte // nil: it follows from the fields
+	producer []byte // nil if the command has neither option
+	name     []byte // nil if the name is derived from the fields
 }
 
-// parse reads the values of the option, and returns an error or "".
+// parse parses the option's values, and returns an error message or "".
 func (m *message) parse(values [][]byte) (fault string) {
 	auto := len(values) == 1
 	switch {
@@ -50,7 +50,8 @@ func (m *message) parse(values [][]byte) (fault string) {
 	return ""
 }
 
-// repeats replies with the id of the earlier entry, and returns true, if the stream knows the message.
+// replyIfDuplicate reports whether the stream has already seen the message. If so, it replies with the earlier entry's
+// id.
 func (c *Call) repeats(o *openedStream, m *message) bool {
 	c.Spend(module.NodeWork)
 	id, known := o.Recall(m.producer, m.name, c.Now)
@@ -62,7 +63,7 @@ func (c *Call) repeats(o *openedStream, m *message) bool {
 	return known
 }
 
-// closeUnheard is closeStream for changes of which clients learn nothing.
+// closeSilently is like closeStream, but doesn't notify any clients.
 func (c *Call) closeUnheard(o *openedStream, n int) {
 	o.quiet, o.event = true, module.NoEvent
 	c.closeStream(o, n)
@@ -103,8 +104,8 @@ func XCfgSet(c *Call) {
 	c.Reply.OK()
 }
 
-// parseWindowLimit reads the value of an option of XCFGSET into n, which is 0 unless the option is repeated. If the value is invalid, it appends
-// the error to the reply.
+// parseWindowLimit parses the value of an XCFGSET option into n, which is 0 unless the option was already given. If the
+// value is invalid, it appends an error to the reply.
 func parseWindowLimit(c *Call, arg []byte, n *int64, option string, most int64, unit string) (ok bool) {
 	if *n != 0 {
 		c.Reply.Error("ERR " + option + " specified multiple times")
@@ -151,5 +152,5 @@ func XIdmpRecord(c *Call) {
 	default:
 		c.Reply.Error(ErrOtherEntry)
 	}
-	c.closeUnheard(o, changes) // Recall may have forgotten names
+	c.closeUnheard(o, changes) // Recall may have forgotten expired names
 }

@@ -23,7 +23,8 @@ func appendEntry(r *resp.Reply, e *stream.Entry) {
 	appendFields(r, e)
 }
 
-// appendClaimed appends an entry as XREADGROUP CLAIM does: with the milliseconds since its last delivery, and the number of deliveries so far.
+// appendClaimed appends an entry in the format of XREADGROUP CLAIM, with the milliseconds since its last delivery and
+// its delivery count.
 func appendClaimed(r *resp.Reply, e *stream.Entry, idle, deliveries int64) {
 	r.Array(4)
 	appendFields(r, e)
@@ -50,12 +51,12 @@ func appendStreamText(r *resp.Reply, t *stream.Text) {
 	}
 }
 
-// entryRange has entries that are yet to be encoded.
+// entryRange is a range of entries that have yet to be encoded.
 type entryRange struct {
 	from, to stream.ID
 	back     bool
 	left     int64
-	claims   bool // they are new entries in the reply of XREADGROUP CLAIM
+	claims   bool // they are new entries in a reply to XREADGROUP CLAIM
 }
 
 func (q *entryRange) appendEntry(r *resp.Reply, e *stream.Entry) {
@@ -66,7 +67,7 @@ func (q *entryRange) appendEntry(r *resp.Reply, e *stream.Entry) {
 	}
 }
 
-// append appends entries until the reply has a length of most bytes. It returns their number.
+// append appends entries until the reply is limit bytes long, and returns how many it appended.
 func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) {
 	if q.left == 0 {
 		return 0
@@ -96,7 +97,8 @@ func (q *entryRange) encode(r *resp.Reply, v *types.Container, most int) (done b
 	return q.left == 0
 }
 
-// appendRange appends an array of entries of the stream that was read last. Nothing may follow them in the reply if last is set: then a long reply has a remainder.
+// appendRange appends an array of entries from the stream that was read last. last means that nothing follows them in
+// the reply, so the rest of a long reply can be encoded later.
 func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
 	most := math.MaxInt
 	if last {
@@ -111,7 +113,7 @@ func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
 	}
 	c.Reply.InsertArray(from, int(n+q.left))
 	if q.left > 0 {
-		rest := q // the only one that stays in memory
+		rest := q // only this copy escapes to the heap
 		c.Remain(k, c.value, rest.encode)
 	}
 }
@@ -119,7 +121,7 @@ func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
 func XRange(c *Call)    { entriesBetween(c, false) }
 func XRevRange(c *Call) { entriesBetween(c, true) }
 
-// parseInterval reads the ids at both ends of a range. One after "(" is not in the range.
+// parseInterval parses the ids at both ends of a range. An id with the prefix "(" is exclusive.
 func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
 	parse := func(arg []byte, seq uint64, beside func(stream.ID) (stream.ID, bool), fault string) (id stream.ID, ok bool) {
 		excluded := len(arg) > 1 && arg[0] == '('
@@ -190,18 +192,18 @@ const (
 	errMillis           = "ERR timeout is not an integer or out of range"
 )
 
-// reading has the options of XREAD or XREADGROUP.
+// reading holds the options of XREAD or XREADGROUP.
 type reading struct {
-	group, consumer []byte // nil: XREAD
-	count           int64  // of entries in each stream
-	silent          bool   // the entries do not become pending
-	blocks          bool   // the command has the option BLOCK
-	claims          bool   // pending entries come first, if ...
-	idle            int64  // ... they were delivered this many milliseconds ago
+	group, consumer []byte // nil for XREAD
+	count           int64  // maximum entries per stream
+	silent          bool   // NOACK: the entries don't become pending
+	blocks          bool   // the command has the BLOCK option
+	claims          bool   // CLAIM: idle pending entries come first
+	idle            int64  // for CLAIM, the minimum milliseconds since the last delivery
 	ids             [][]byte
 }
 
-// parseReading reads the arguments of XREAD or XREADGROUP. If they are invalid, it appends the error to the reply.
+// parseReading parses the arguments of XREAD or XREADGROUP. If they are invalid, it appends an error to the reply.
 func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 	o.count = math.MaxInt64
 	fail := func(text string) (reading, bool) {
@@ -280,7 +282,7 @@ func ReadingLevel(args [][]byte) (level int, option string) {
 	return 0, ""
 }
 
-// insertStreams puts the head of the reply of XREAD or XREADGROUP before the entries of n streams.
+// insertStreams inserts the header of an XREAD or XREADGROUP reply before the entries of n streams.
 func (c *Call) insertStreams(from resp.Mark, n int) {
 	var room [16]byte
 	head := resp.AppendArray(room[:0], n)

@@ -8,9 +8,9 @@ import (
 	"duva/persist/rdb"
 )
 
-// This file has the functions through which dumps, snapshots and commands for keys of any type see a stream.
+// This file is the interface to streams for RDB files, snapshots, and commands that work on keys of any type.
 
-// Form returns the type of a stream in a dump.
+// Form returns a stream's RDB type.
 func Form(v *types.Container) rdb.Type {
 	if st, _ := stream.Open(v, nil); st.Extended() {
 		return rdb.TypeStreamExtended
@@ -18,19 +18,19 @@ func Form(v *types.Container) rdb.Type {
 	return rdb.TypeStream
 }
 
-// Size returns the number of elements that a stream has in a dump.
+// Size returns the number of elements in a stream's RDB encoding.
 func Size(v *types.Container) int {
 	st, _ := stream.Open(v, nil)
 	return st.Size()
 }
 
-// Each visits n of these elements from a rank on, until visit returns false.
+// Each visits n of a stream's RDB elements starting at rank, until visit returns false.
 func Each(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 	st, _ := stream.Open(v, nil)
 	st.Each(rank, n, visit)
 }
 
-// Load adds such an element, and reports whether it is valid.
+// Load adds an RDB element to a stream, and reports whether it is valid.
 func Load(v *types.Container, _ rdb.Type, e *rdb.Element) bool { return stream.Load(v, nil, e) }
 
 // Entries returns the number of entries, as XLEN does.
@@ -39,7 +39,7 @@ func Entries(v *types.Container) int64 {
 	return st.Length
 }
 
-// Texts visits the id and the fields of each entry. The digest of Redis contains nothing else.
+// Texts visits each entry's id and fields. Redis's digest covers nothing else.
 func Texts(v *types.Container, visit func([]byte)) {
 	eachField(v, func(id stream.ID) {
 		visit(strconv.AppendUint(append(strconv.AppendUint(nil, id.Ms, 10), '.'), id.Seq, 10))
@@ -49,11 +49,11 @@ func Texts(v *types.Container, visit func([]byte)) {
 	})
 }
 
-// Extent returns the number of entries, fields and other parts of a stream, and their bytes.
+// Extent returns the number of entries, fields and other parts of a stream, and their total size in bytes.
 func Extent(v *types.Container) (elements, bytes int) {
 	count := func(name, value []byte) { elements, bytes = elements+1, bytes+len(name)+len(value) }
 	Each(v, 0, Size(v), func(e *rdb.Element) bool {
-		if e.Text[0] != rdb.StreamNode { // a node also has the bytes of deleted entries
+		if e.Text[0] != rdb.StreamNode { // nodes are skipped, because they include deleted entries
 			count(e.Text, e.Value)
 		}
 		return true

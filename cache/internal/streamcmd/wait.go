@@ -8,10 +8,10 @@ import (
 	"duva/resp"
 )
 
-// This file decides about the waiting calls of XREAD and XREADGROUP. It changes no counters.
+// This file decides when blocked XREAD and XREADGROUP calls can continue. It doesn't update any counters.
 
-// noEntries replies that no stream has new entries. If the client waits, it waits for entries behind the present ones where the command has
-// the id $.
+// noEntries replies that no stream has new entries. If the client blocks, each $ is replaced by the stream's current
+// last id, so that the client waits for later entries.
 func (c *Call) noEntries(o *reading) {
 	c.Reply.NullArray()
 	if !o.blocks {
@@ -30,7 +30,8 @@ func (c *Call) noEntries(o *reading) {
 	c.Wait(args)
 }
 
-// Ready reports whether the call can be served because of one of its keys. If fault is not empty, it is the error that the client gets.
+// Ready reports whether a blocked call can be served because of the given key. If errText is not empty, it is the error
+// to send to the client.
 func (c *Call) Ready(key int) (ready bool, fault string) {
 	if !c.wakes(key) {
 		return false, ""
@@ -49,12 +50,12 @@ func (c *Call) Ready(key int) (ready bool, fault string) {
 	return true, ""
 }
 
-// wakes reports whether a key ends the wait: it has entries for the call, or the call's group is gone.
+// wakes reports whether a key unblocks the call, because it has entries for the call or the call's group is gone.
 func (c *Call) wakes(key int) bool {
 	if !c.grouped() {
 		st, exists, _ := c.peek(key)
 		after, ok := parseID(c.idOf(key), 0, true)
-		if !ok { // it is +, for which any entry will do
+		if !ok { // the id is +, so any entry will do
 			after = stream.ID{}
 		}
 		return exists && after.Less(st.LastEntry())
@@ -71,8 +72,8 @@ func (c *Call) wakes(key int) bool {
 	return g.Last.Less(st.LastEntry())
 }
 
-// ClaimableAt returns the time from which the call can claim an entry of one of its keys. ok is false if the passing of time alone will not
-// serve it.
+// ClaimableAt returns the time at which the call can claim an entry from the given key. ok is false if that will not
+// happen just by waiting.
 func (c *Call) ClaimableAt(key int) (at int64, ok bool) {
 	if idle, claims := Claims(c.Args); claims {
 		if st, g, found := c.peekGroup(key); found {
@@ -98,10 +99,10 @@ func (c *Call) Idle() bool {
 // grouped reports whether the call is XREADGROUP.
 func (c *Call) grouped() bool { return OptionAt(c.Args, "group") > 0 }
 
-// idOf returns the id behind which the call reads a key.
+// idOf returns the id after which the call reads the given key.
 func (c *Call) idOf(key int) []byte { return c.Args[len(c.Args)-c.Keys+key] }
 
-// peekGroup returns the group for which XREADGROUP reads one of its keys.
+// peekGroup returns XREADGROUP's group in the stream at the given key.
 func (c *Call) peekGroup(key int) (st stream.Stream, g stream.Group, ok bool) {
 	if st, ok, _ = c.peek(key); ok {
 		g, ok = st.Group(Group(c.Args))
@@ -109,10 +110,10 @@ func (c *Call) peekGroup(key int) (st stream.Stream, g stream.Group, ok bool) {
 	return st, g, ok
 }
 
-// Group returns the group in the arguments of XREADGROUP.
+// Group returns the group name from XREADGROUP's arguments.
 func Group(args [][]byte) []byte { return args[OptionAt(args, "group")] }
 
-// Claims reports whether the arguments have the option CLAIM, and returns the milliseconds after which it takes a pending entry.
+// Claims reports whether the arguments include the CLAIM option, and returns its minimum idle time in milliseconds.
 func Claims(args [][]byte) (idle int64, ok bool) {
 	if at := OptionAt(args, "claim"); at > 0 {
 		idle, ok = resp.ParseInt(args[at])
@@ -120,7 +121,8 @@ func Claims(args [][]byte) (idle int64, ok bool) {
 	return idle, ok && idle >= 0
 }
 
-// OptionAt returns the position behind an option of XREAD or XREADGROUP, or 0. If the option is repeated, the last one counts.
+// OptionAt returns the index of the argument after an XREAD or XREADGROUP option, or 0. If the option is repeated, the
+// last one counts.
 func OptionAt(args [][]byte, name string) (at int) {
 	for i := 1; i < len(args)-1 && !module.Is(args[i], "streams"); i++ {
 		if module.Is(args[i], name) {
