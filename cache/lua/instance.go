@@ -2,17 +2,18 @@ package lua
 
 import "slices"
 
-// Instance has the values that the top level of a library has created. Each call of a function begins with them,
-// because Release undoes its changes. So no script can tell whether an Instance is new, not even by its budget.
+// Instance holds the values created by a library's top-level code. Every function call starts from those values,
+// because Release undoes the call's changes. So a script cannot tell whether its Instance is new, not even from its
+// budget.
 //
-// An Instance belongs to the State that has made it.
+// An Instance belongs to the State that created it.
 type Instance struct {
 	functions []Value
 	boxes     []savedBox   // all variables that the functions can assign to
-	tables    []savedTable // those that the present call has changed
+	tables    []savedTable // the tables that the current call has changed
 	ids       uint32
 	bytes     int64
-	spoiled   bool // a call leaves traces that undo does not remove
+	spoiled   bool // a call leaves changes that undo cannot revert
 }
 
 type savedBox struct {
@@ -25,8 +26,8 @@ type savedTable struct {
 	content Table
 }
 
-// Instantiate runs a library with the given global variables. Then exports returns the functions of the Instance.
-// Limits.Live must not be set.
+// Instantiate runs a library's top-level code with the given globals, and then calls exports to get the Instance's
+// functions. Limits.Live must not be set.
 func (s *State) Instantiate(library *Script, globals *Table, limits Limits, exports func() []Value) (*Instance, error) {
 	s.memory.stopSharing() // so the values outlive Release
 	stop := func(*Thread) (Value, []Value, error) { return Nil, nil, nil }
@@ -39,13 +40,13 @@ func (s *State) Instantiate(library *Script, globals *Table, limits Limits, expo
 	return in, nil
 }
 
-// Bytes returns the most memory that the values can take.
+// Bytes returns an upper bound on the memory used by the Instance's values.
 func (in *Instance) Bytes() int64 { return in.bytes }
 
-// Reusable reports, after a call, whether the Instance can serve another one.
+// Reusable reports whether the Instance can serve another call after the last one.
 func (in *Instance) Reusable() bool { return !in.spoiled }
 
-// protect finds all that the functions can change.
+// protect finds everything that the functions can change, so that undo can restore it.
 func (in *Instance) protect() {
 	seen, open := map[Value]bool{}, []Value(nil)
 	add := func(values ...Value) {
@@ -75,13 +76,14 @@ func (in *Instance) protect() {
 			if t.meta != nil {
 				add(tableValue(t.meta))
 			}
-		default: // coroutines and the iterators of gmatch have hidden state
+		default: // coroutines and gmatch iterators have hidden state
 			in.spoiled = in.spoiled || idOf(v) > firstID
 		}
 	}
 }
 
-// RunIn calls the function at an index of an Instance, with the arguments that prepare returns. Release must follow.
+// RunIn calls the Instance's function at index, with the arguments returned by prepare. The caller must call Release
+// afterwards.
 func (s *State) RunIn(
 	in *Instance, index int, seed uint32, limits Limits, prepare func(*Thread) ([]Value, error),
 ) (results []Value, err error) {
@@ -98,20 +100,20 @@ func (s *State) RunIn(
 	return results, err
 }
 
-// change precedes each change of a table that the run may not have created.
+// change must be called before modifying a table that the current run may not have created.
 func (s *State) change(t *Table) {
 	if t.access == copyOnWrite {
 		s.instance.save(t)
 	}
 }
 
-// save gives a table a copy of its content for the rest of the call.
+// save keeps a table's original contents, and gives the table a private copy for the rest of the call.
 func (in *Instance) save(t *Table) {
 	in.tables = append(in.tables, savedTable{t, *t})
 	t.list, t.places, t.access = slices.Clip(slices.Clone(t.list)), slices.Clone(t.places), writable
 }
 
-// undo reverts the changes of a call.
+// undo reverts a call's changes.
 func (in *Instance) undo() {
 	for _, saved := range in.boxes {
 		*saved.box = saved.value
@@ -122,7 +124,8 @@ func (in *Instance) undo() {
 	in.tables = in.tables[:0]
 }
 
-// addTo adds the values that the Instance keeps alive to a walk, whose marks then remain on them.
+// addTo adds the values that the Instance keeps alive to a walk. The walk leaves its marks on them, so the Instance
+// cannot be reused.
 func (in *Instance) addTo(w *walk) {
 	in.spoiled = true
 	for _, saved := range in.boxes {

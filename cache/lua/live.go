@@ -1,42 +1,44 @@
 package lua
 
-// With Limits.Live, the budget of bytes holds for the values that a script can still reach. When the budget runs out,
-// the state walks through these values, and continues with their sum. Go's collector frees the others. The state never
-// asks that collector or a clock, because all replicas must end a script at the same point.
+// With Limits.Live, the memory budget only applies to the values that a script can still reach. When the budget runs
+// out, the state walks those values, like a garbage collector's mark phase, and continues with their total size. Go's
+// collector frees the rest. The state never consults that collector or a clock, because every replica must abort a
+// script at the same point.
 //
-// The sum must cover all that the collector has to keep. One live value keeps a whole piece of a pool, and a substring
-// keeps the string that it was cut from. So values share memory only during the first part of the budget. That part
-// is never returned, and the content of its pieces counts as reachable.
+// The total must cover everything that Go's collector has to keep. One live value keeps a whole pool chunk (a "piece")
+// alive, and a substring keeps its original string alive. So values only share memory during the first part of the
+// budget. That part is never refunded, and everything in its pieces counts as reachable.
 
-// sharedPart is that part of the budget.
+// Values share memory during the first 1/sharedPart of the budget.
 const sharedPart = 16
 
-// Work of the collector, for which the budget of bytes pays until the first walk.
+// The work charged for garbage collection. Until the first walk, the memory budget covers it.
 const (
-	objectWork   = Step / 2 // for an object that is created or found
-	bytesPerWork = 4        // of a new object
+	objectWork   = Step / 2 // per object created or visited
+	bytesPerWork = 4        // bytes of a new object per unit of work
 )
 
-// ledger is the state of the budget of bytes in a run.
+// ledger tracks a run's memory budget.
 type ledger struct {
 	live  bool  // Limits.Live
-	limit int64 // the budget, less the bytes that are never returned
+	limit int64 // the budget, minus the bytes that are never refunded
 	floor int64 // when fewer bytes are left, charge calls settle
 	walks mark
 
-	budget, room int64 // Limits.Bytes and the present Limits.Room
-	whole        int64 // the lower one of them
+	budget, room int64 // Limits.Bytes and the current Limits.Room
+	whole        int64 // the lower of budget and room
 	counted      int64 // the bytes in use after the last walk
 
-	// A native function may hold values that no walk finds, so all that it has created counts.
+	// A native function may hold values that no walk can find, so everything that it has allocated counts as live.
 	inNative     bool
-	beforeNative int64 // the bytes that were left when it began
+	beforeNative int64 // the bytes that were left when the native function started
 }
 
-// mark is the number of the last walk that has found an object. The steps end long before it overflows.
+// mark is the number of the last walk that visited an object. A script runs out of steps long before it overflows.
 type mark uint16
 
-// unseen marks a new string. Strings with the mark 0 are constants, which states share, and which no walk changes.
+// unseen marks a new string. Strings with mark 0 are constants, which are shared between states, so no walk modifies
+// them.
 const unseen mark = 1
 
 // charge counts bytes that the script has allocated.
@@ -48,14 +50,14 @@ func (s *State) charge(n int) error {
 	return nil
 }
 
-// chargeForGood is charge for bytes that no walk finds.
+// chargePermanent is like charge, but for bytes that no walk can find, and that are therefore never refunded.
 func (s *State) chargeForGood(n int) error {
 	err := s.charge(n)
 	s.limit -= int64(n)
 	return err
 }
 
-// settle is the slow part of charge.
+// settle is the slow path of charge.
 func (s *State) settle(n int) error {
 	switch {
 	case !s.live:
@@ -72,7 +74,7 @@ func (s *State) settle(n int) error {
 	return s.overdrawn()
 }
 
-// overdrawn returns the error that ends the script if no bytes are left.
+// overdrawn returns the error that aborts the script if its budget is exceeded, or nil.
 func (s *State) overdrawn() error {
 	switch {
 	case s.bytes >= 0:
@@ -89,21 +91,21 @@ const (
 		"more memory"
 )
 
-// Confine changes Limits.Room during a run. If the values take more, it panics like Spend.
+// Confine changes Limits.Room during a run. If the script's values exceed the new room, it panics like Spend.
 func (s *State) Confine(room int64) {
 	if room != s.room && s.live && s.setRoom(room) {
 		s.raise(s.charge(0))
 	}
 }
 
-// raise ends the script with an error, if there is one, from code that returns no errors.
+// raise aborts the script if err is not nil. It is for code that cannot return an error.
 func (s *State) raise(err error) {
 	if err != nil && s.trying {
 		panic(err)
 	}
 }
 
-// setRoom reports whether the new room changes the budget.
+// setRoom sets the room, and reports whether that changed the budget.
 func (s *State) setRoom(room int64) bool {
 	more := s.budget - s.whole
 	if s.room = room; room != 0 {
@@ -121,15 +123,16 @@ func (s *State) setRoom(room int64) bool {
 	return true
 }
 
-// expect ends the script unless the room has some bytes beside its values. The budget counts only by how much a table
-// grows, and only afterwards, but its new memory exists beside the old one.
+// expect aborts the script unless there is room for this many bytes on top of its values. It is needed because the
+// budget is only charged for how much a table grows, and only afterwards, while the table's new and old memory exist at
+// the same time.
 func (s *State) expect(bytes int) {
 	if bytes > keptBuffer {
 		s.expectMany(bytes)
 	}
 }
 
-// expectMany is the rare part of expect, which lets the compiler inline the rest.
+// expectMany is the slow path of expect. It is separate so that expect can be inlined.
 func (s *State) expectMany(bytes int) {
 	if room := s.room; room != 0 {
 		s.Confine(max(room-int64(bytes), 1))
@@ -137,7 +140,8 @@ func (s *State) expectMany(bytes int) {
 	}
 }
 
-// Held returns the bytes of the values of the running script, with garbage up to a tolerance. It may panic like Spend.
+// Held returns the size of the running script's values, including up to tolerance bytes of garbage. It may panic like
+// Spend.
 func (s *State) Held(tolerance int64) int64 {
 	if s.live && s.whole-s.bytes-s.counted > tolerance && s.memory.separate() {
 		s.recount(0)
@@ -146,7 +150,7 @@ func (s *State) Held(tolerance int64) int64 {
 	return s.whole - s.bytes
 }
 
-// Afford returns the error that ends the script if its budget has fewer than n bytes left. It does not count them.
+// Afford returns the error that aborts the script if fewer than n bytes of its budget are left. It doesn't charge them.
 func (t *Thread) Afford(n int) error {
 	s := t.state
 	if int64(n) <= s.bytes {
@@ -157,7 +161,8 @@ func (t *Thread) Afford(n int) error {
 	return err
 }
 
-// recount sets the bytes that are left by a walk. held are bytes that have been charged, but belong to no value yet.
+// recount walks the reachable values to recompute the remaining budget. held is the number of bytes that have been
+// charged but don't belong to a value yet.
 func (s *State) recount(held int64) {
 	if s.inNative {
 		held = s.beforeNative - s.bytes
@@ -176,7 +181,7 @@ func (s *State) recount(held int64) {
 	}
 	s.beforeNative = s.limit - int64(w.bytes)
 	s.bytes, s.floor = s.beforeNative-held, s.limit
-	if s.bytes < s.limit/sharedPart { // the script would do little else than walk
+	if s.bytes < s.limit/sharedPart { // the script would spend most of its time on walks
 		s.bytes = -1
 		return
 	}
@@ -187,11 +192,11 @@ func (s *State) recount(held int64) {
 // walk adds up the memory of reachable values.
 type walk struct {
 	mark        mark
-	open        []Value // objects whose content has not been added
+	open        []Value // objects whose contents have not been added yet
 	bytes, work int
 }
 
-// first marks an object, and reports whether the walk has not found it before.
+// first marks an object, and reports whether this is the walk's first visit to it.
 func (w *walk) first(m *mark) bool {
 	if *m == w.mark {
 		return false
@@ -201,7 +206,7 @@ func (w *walk) first(m *mark) bool {
 	return true
 }
 
-// add notes a value. It skips the objects that outlive the run.
+// add adds a value to the walk. It skips objects that outlive the run.
 func (w *walk) add(v Value) {
 	isNew := false
 	switch v.n {
@@ -226,7 +231,8 @@ func (w *walk) add(v Value) {
 	}
 }
 
-// addAt adds the value at a place. A number may still have the pointer of an earlier value, and keep that alive.
+// addAt adds the value stored at v. A number may still hold an earlier value's pointer, which would keep that value
+// alive, so addAt clears it.
 func (w *walk) addAt(v *Value) {
 	w.work += elementWork / 4
 	if v.isObject() {
@@ -249,7 +255,7 @@ func (w *walk) addPlaces(places []place) {
 	}
 }
 
-// addPieces adds the values to which shared pieces refer.
+// addPieces adds the values that the shared pieces refer to.
 func (w *walk) addPieces(m *memory) {
 	for piece := range m.tables.pieces {
 		for i := range piece {
@@ -264,7 +270,7 @@ func (w *walk) addPieces(m *memory) {
 	}
 }
 
-// enter counts an object and adds its content.
+// enter counts an object's size and adds its contents.
 func (w *walk) enter(v Value) {
 	switch v.n {
 	case kindTable:
@@ -286,7 +292,8 @@ func (w *walk) enter(v Value) {
 	}
 }
 
-// enterThread counts no capacity that may be left from an earlier run, because replicas have run other scripts.
+// enterThread is enter for a thread. It ignores capacity that may be left over from an earlier run, because different
+// replicas have run different scripts.
 func (w *walk) enterThread(t *Thread) {
 	w.bytes += threadSize + (slack+2*t.used+len(t.yielded))*valueSize
 	if t != &t.state.main {

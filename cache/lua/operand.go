@@ -5,18 +5,19 @@ import (
 	"strconv"
 )
 
-// Site is a call in a program. It keeps the syntax tree alive, and the sites of an Outline are for one goroutine.
+// Site is a call site in a program. It keeps the syntax tree alive. The sites of one Outline must not be used
+// concurrently.
 type Site struct {
-	Dropped  bool // the program does not use its result
-	Returned bool // its result is that of the script or the registered function, which does nothing else with it
+	Dropped  bool // the program ignores the result
+	Returned bool // the script or registered function returns the result, and does nothing else with it
 
 	w         *outliner
-	call      *call // nil: the site is not known
+	call      *call // nil if the site is unknown
 	arguments []expression
 	in        *functionNode
 }
 
-// Operand lists the forms that a string may have. Values that no command accepts, such as nil, have no form.
+// Operand lists the possible forms of a string. Values that no command accepts, such as nil, have no form.
 //
 //	ARGV[2] == 'x' and 'news' or 'user:' .. KEYS[1]      two forms: ['news'] and ['user:', the first key]
 type Operand [][]Piece
@@ -24,10 +25,10 @@ type Operand [][]Piece
 // Piece is a part of a string.
 type Piece struct {
 	From  Provenance
-	Index int    // in the keys or arguments, from 1; 0: any
+	Index int    // 1-based index into the keys or arguments, or 0 for any
 	Text  string // only with FromText
 
-	Decoded bool // it is some value that cjson or cmsgpack finds in the key or argument
+	Decoded bool // the piece is some value that cjson or cmsgpack decoded from the key or argument
 }
 
 // Provenance says where a Piece comes from.
@@ -41,17 +42,17 @@ const (
 	FromArguments
 )
 
-// Limits of the search for an Operand. Beyond one of them, it may be anything.
+// Limits on the search for an Operand. If one is exceeded, the operand may be anything.
 const (
 	mostForms  = 64
-	mostPieces = 16      // of a form
-	mostDepth  = 100     // of expressions, variables and callers
-	mostFuel   = 200_000 // of these, for the whole program
+	mostPieces = 16      // pieces per form
+	mostDepth  = 100     // nesting of expressions, variables and callers
+	mostFuel   = 200_000 // total search steps for the whole program
 )
 
 var anything = Operand{{{From: FromAnywhere}}}
 
-// or returns the forms of both operands.
+// or returns the union of both operands' forms.
 func (o Operand) or(other Operand) Operand {
 	o = slices.Clip(o)
 	for _, form := range other {
@@ -78,7 +79,7 @@ func (o Operand) then(right Operand) (joined Operand) {
 	return joined
 }
 
-// Count returns the least number of arguments, and reports whether there may be more.
+// Count returns the minimum number of arguments, and whether there may be more.
 func (s Site) Count() (least int, more bool) {
 	if endsOpen(s.arguments) {
 		return len(s.arguments) - 1, true
@@ -86,10 +87,10 @@ func (s Site) Count() (least int, more bool) {
 	return len(s.arguments), false
 }
 
-// Argument returns the forms of an argument. The first one is 0.
+// Argument returns the forms of argument i, counting from 0.
 func (s Site) Argument(i int) Operand { return s.operand(i, false) }
 
-// ArgumentsFrom returns the forms of an argument and of all later ones.
+// ArgumentsFrom returns the forms of argument i and all later ones.
 func (s Site) ArgumentsFrom(i int) Operand { return s.operand(i, true) }
 
 func (s Site) operand(i int, later bool) (o Operand) {
@@ -110,7 +111,7 @@ func (s Site) operand(i int, later bool) (o Operand) {
 	return o
 }
 
-// spread is operand for the values of the last argument.
+// spread is like operand, but for the values that the last argument expands to.
 func (s Site) spread(last expression, i int, later bool) Operand {
 	switch e := last.(type) {
 	case *dots:
@@ -129,7 +130,7 @@ func (s Site) spread(last expression, i int, later bool) Operand {
 	return anything
 }
 
-// enter begins a step of the search for an operand, and reports whether the limits allow it. leave ends it.
+// enter starts a step in the search for an operand, and reports whether the limits allow it. leave ends the step.
 func (w *outliner) enter() bool {
 	w.depth++
 	w.fuel--
@@ -178,7 +179,7 @@ func (w *outliner) operand(e expression) Operand {
 	return anything
 }
 
-// decoded returns the forms of the values in a text of JSON or MessagePack.
+// decoded returns the forms of the values decoded from a JSON or MessagePack string.
 func decoded(text Operand) (o Operand) {
 	for _, form := range text {
 		p := form[0]
@@ -199,12 +200,12 @@ func constantOperand(c *constant) Operand {
 		return Operand{{{From: FromText, Text: strconv.Itoa(n)}}}
 	}
 	if _, number := c.value.Float(); number {
-		return anything // it has other digits as an argument than in a concatenation
+		return anything // it is formatted differently as an argument and in a concatenation
 	}
 	return nil
 }
 
-// ordinal returns the value of a small positive constant integer, and otherwise 0.
+// ordinal returns the value of e if it is a small positive integer constant, and otherwise 0.
 func ordinal(e expression) int {
 	if c, ok := e.(*constant); ok {
 		if f, ok := c.value.Float(); ok && f >= 1 && f < 1<<30 && f == float64(int(f)) {
@@ -219,7 +220,7 @@ func (w *outliner) solve(f *flow) (o Operand) {
 	if f.solved {
 		return f.operand
 	}
-	f.solved, f.operand = true, anything // for the values that depend on the variable itself
+	f.solved, f.operand = true, anything // for values that depend on the variable itself
 	if f.parameterOf != nil {
 		o = w.parameter(f.parameterOf, f.position, false)
 	}
@@ -230,7 +231,7 @@ func (w *outliner) solve(f *flow) (o Operand) {
 	return o
 }
 
-// parameter is Site.operand for all calls of a function.
+// parameter returns the forms of a function's parameter i, by combining Site.operand over all of its callers.
 func (w *outliner) parameter(function *functionNode, i int, later bool) (o Operand) {
 	routine := w.routines[function]
 	if routine == nil || routine.use != inspects || routine.registered {
@@ -245,7 +246,7 @@ func (w *outliner) parameter(function *functionNode, i int, later bool) (o Opera
 	return o
 }
 
-// element returns the forms of the element at a position of a table; 0: of any element.
+// element returns the forms of a table's element at the given position, or of any element if at is 0.
 func (w *outliner) element(table expression, at int) Operand {
 	f := w.holder(table)
 	if f == nil || f.constructor == nil && w.listOf(f) == FromAnywhere {
@@ -254,7 +255,7 @@ func (w *outliner) element(table expression, at int) Operand {
 	if w.fuel -= len(f.stored); f.use == leaks || w.opaque || w.fuel <= 0 {
 		return anything
 	}
-	stays := f.use == inspects || f.use == appends && f.constructor.hasLiteral(at) // only nil can be replaced
+	stays := f.use == inspects || f.use == appends && f.constructor.hasLiteral(at) // appending only replaces nil
 	if !stays {
 		at = 0
 	}
@@ -268,7 +269,7 @@ func (w *outliner) element(table expression, at int) Operand {
 	return o
 }
 
-// decodedElement is element for a table that the program has not built.
+// decodedElement is like element, but for a table that the program didn't build itself.
 func (w *outliner) decodedElement(table expression) Operand {
 	o := w.operand(table)
 	other := func(form []Piece) bool { return len(form) > 1 || !form[0].Decoded }
@@ -278,7 +279,7 @@ func (w *outliner) decodedElement(table expression) Operand {
 	return o
 }
 
-// listOf returns whether a variable has the keys or the arguments of a call.
+// listOf returns FromKeys or FromArguments if a variable holds a call's keys or arguments.
 func (w *outliner) listOf(f *flow) Provenance {
 	routine := w.routines[f.parameterOf]
 	if routine == nil || !routine.registered || routine.use != inspects || routine.callers != nil || f.position > 1 {
@@ -287,7 +288,7 @@ func (w *outliner) listOf(f *flow) Provenance {
 	return [...]Provenance{FromKeys, FromArguments}[f.position]
 }
 
-// item is element for a table that has the items of its constructor.
+// item is like element, but for a table that holds its constructor's items.
 func (w *outliner) item(items []item, at int) Operand {
 	if w.fuel -= len(items); w.fuel <= 0 {
 		return anything
@@ -305,7 +306,7 @@ func (w *outliner) item(items []item, at int) Operand {
 	return list.Argument(at - 1)
 }
 
-// hasLiteral reports whether a constructor, which may be nil, is a list with a constant string at a position.
+// hasLiteral reports whether a constructor, which may be nil, is a list with a string constant at the given position.
 func (t *tableNode) hasLiteral(at int) bool {
 	keyed := func(i item) bool { return i.key != nil }
 	if t == nil || at == 0 || at > len(t.items) || slices.ContainsFunc(t.items, keyed) {

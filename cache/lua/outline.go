@@ -5,27 +5,27 @@ import (
 	"strings"
 )
 
-// Outline is what the syntax tree of a program shows about all its runs. It errs only in one direction: it may list
-// something that no run does, but it leaves out nothing.
+// Outline is what static analysis of a program's syntax tree reveals about all of its runs. It is conservative: it may
+// list something that no run does, but it never leaves anything out.
 type Outline struct {
 	Calls    []Call // see [Calls]
-	Complete bool   // likewise
+	Complete bool   // see [Calls]
 
-	// Sites are the places that run a command by call or pcall of the table. If the program passes one of these
-	// functions on, there is also a site of which nothing is known.
+	// Sites are the places that run a command through redis.call or redis.pcall. If the program passes one of those
+	// functions around as a value, there is also a site about which nothing is known.
 	Sites []Site
 
-	Loops  bool // it has a loop or a function
-	Linear bool // apart from its commands, it takes time in proportion to its text, its arguments and their replies
+	Loops  bool // the program contains a loop or a function
+	Linear bool // apart from its commands, its run time is linear in its source, arguments and replies
 }
 
-// The global lists of a script.
+// The names of a script's global lists.
 const (
 	keysName = "KEYS"
 	argvName = "ARGV"
 )
 
-// Examine returns the outline of a script or a library that compiles. For table see [Calls].
+// Examine returns the outline of a script or library that is known to compile. table is as in [Calls].
 func Examine(text, table string, library bool) Outline {
 	w := &outliner{tables: strings.Fields(table), flows: map[*variable]*flow{}, fuel: mostFuel}
 	w.routines, w.results = map[*functionNode]*flow{}, map[*call]*flow{}
@@ -50,7 +50,7 @@ func Examine(text, table string, library bool) Outline {
 	return o
 }
 
-// returns reports whether the result of a site can only become that of the script, or of a registered function.
+// returns reports whether a site's result is only used as the result of the script or of a registered function.
 func (w *outliner) returns(site *Site) bool {
 	variable, ok := w.results[site.call]
 	if !ok || variable != nil && variable.read || !runsCommand(w.callee(site.call)) {
@@ -60,48 +60,49 @@ func (w *outliner) returns(site *Site) bool {
 	return site.in == nil || routine != nil && routine.registered && routine.use == inspects && routine.callers == nil
 }
 
-// mostJoins is the number of concatenations beyond which a program is not linear, because each may double a string.
+// maxJoins is the maximum number of concatenations in a linear program. It is limited because each one may double a
+// string's length.
 const mostJoins = 12
 
-// outliner walks through a tree once, and notes how each variable is used. Operands follow from that afterwards.
+// outliner walks a syntax tree once, and records how each variable is used. Operands are derived from that afterwards.
 type outliner struct {
-	tables     []string // the names of the table
+	tables     []string // the global names of the redis table
 	flows      map[*variable]*flow
-	routines   map[*functionNode]*flow // of the variables that have functions
+	routines   map[*functionNode]*flow // the flow of the variable that holds each function
 	keys, argv flow
-	function   *functionNode // in which the walk is; nil: the top level
+	function   *functionNode // the function being walked, or nil at the top level
 
-	// results has the calls whose first result goes nowhere but into a return statement, with a nil flow, or into a
-	// variable that never changes.
+	// results holds the calls whose first result only goes into a return statement, in which case the flow is nil, or
+	// into a variable that is never reassigned.
 	results map[*call]*flow
 
 	sites   []Site
-	opaque  bool // the program may run commands elsewhere, too
+	opaque  bool // the program may also run commands that are not in sites
 	loops   bool
-	repeats bool // it has a loop, or calls a function that may take long
+	repeats bool // it contains a loop, or calls a function that may be slow
 	joins   int
 
-	metatables bool // it may give operators another meaning
-	mutates    bool // it may store into a table that it has not built itself
+	metatables bool // it may overload operators
+	mutates    bool // it may store into a table that it didn't build itself
 
 	fuel, depth int // see enter
 }
 
-// flow has all uses of a variable, regardless of their order.
+// flow collects all uses of a variable, regardless of their order.
 type flow struct {
-	alias  string       // it never changes, and stands for this result of outliner.name
-	values []expression // that are assigned to it
-	stored []expression // that are put into its table
-	use    use          // the most intrusive one
+	alias  string       // if set, the variable is a constant alias for this result of outliner.name
+	values []expression // the expressions assigned to the variable
+	stored []expression // the expressions stored into its table
+	use    use          // its most intrusive use
 	list   Provenance   // only for KEYS and ARGV
-	read   bool         // by anything but a statement of its own function that returns only its value
+	read   bool         // it is read, other than by a plain "return x" in its own function
 
-	constructor *tableNode // it never changes, and has the table of this constructor; may be nil
+	constructor *tableNode // if set, the variable is never reassigned, and holds this constructor's table
 
-	callers    []Site // that call it
+	callers    []Site // the sites that call the variable
 	registered bool   // the server calls it with keys and arguments
 
-	parameterOf *functionNode // nil: it is no parameter
+	parameterOf *functionNode // nil if the variable is not a parameter
 	position    int
 
 	operand Operand // valid if solved is set
@@ -112,15 +113,15 @@ type flow struct {
 type use uint8
 
 const (
-	inspects use = iota // it reads or calls it
-	appends             // it sets the first element that is nil
-	shifts              // it sets or moves any element
+	inspects use = iota // reads or calls it
+	appends             // sets the first nil element
+	shifts              // sets or moves any element
 	leaks               // anything may happen to it
 )
 
 // Expressions that only the outliner creates.
 type (
-	unknown   struct{}                   // any number of any values
+	unknown   struct{}                   // any number of arbitrary values
 	elementOf struct{ table expression } // any element
 )
 
@@ -133,7 +134,7 @@ func (w *outliner) flowOf(v *variable) *flow {
 	return w.flows[v]
 }
 
-// holder returns the flow of the variable that an expression names, or nil.
+// holder returns the flow of the variable that e refers to, or nil.
 func (w *outliner) holder(e expression) *flow {
 	switch w.name(e) {
 	case keysName:
@@ -150,8 +151,9 @@ func (w *outliner) holder(e expression) *flow {
 	return nil
 }
 
-// name returns the global variable or the field of a library for which an expression stands, such as "unpack" or
-// "redis.call", or else "". Programs can change neither. The table is "redis", whichever of its names they use.
+// name returns the global variable or library field that e refers to, such as "unpack" or "redis.call", or else "".
+// Programs cannot change either. The redis table is always returned as "redis", whichever of its names the program
+// uses.
 func (w *outliner) name(e expression) string {
 	switch e := e.(type) {
 	case *global:
@@ -174,7 +176,7 @@ func (w *outliner) name(e expression) string {
 	return ""
 }
 
-// literal returns the text of a constant string.
+// literal returns the value of a string constant.
 func literal(e expression) (string, bool) {
 	if c, ok := e.(*constant); ok {
 		return c.value.Text()
@@ -218,7 +220,7 @@ func (w *outliner) statement(s statement) {
 		w.loop(s.body, s.condition)
 	case *repeatLoop:
 		w.loop(s.body)
-		w.expressions(s.condition) // it sees the variables of the body
+		w.expressions(s.condition) // the condition can see the body's variables
 	case *ifStatement:
 		w.expressions(s.conditions...)
 		for _, body := range s.bodies {
@@ -249,7 +251,7 @@ func (w *outliner) returned(values []expression) {
 	w.expressions(values...)
 }
 
-// valueAt returns the expression that gives the i-th variable of a statement its value. nil stands for Lua's nil.
+// valueAt returns the expression that is assigned to a statement's i-th variable. A nil result means Lua's nil.
 func valueAt(values []expression, i int) expression {
 	switch {
 	case i < len(values):
@@ -260,7 +262,7 @@ func valueAt(values []expression, i int) expression {
 	return nil
 }
 
-// endsOpen reports whether the last expression of a list stands for any number of values.
+// endsOpen reports whether a list's last expression can expand to any number of values.
 func endsOpen(list []expression) bool {
 	if len(list) == 0 {
 		return false
@@ -308,7 +310,7 @@ func (w *outliner) assign(target, value expression) {
 	}
 }
 
-// stores notes that a value is put into a table.
+// stores records that value is stored into table.
 func (w *outliner) stores(table, value expression) {
 	f := w.holder(table)
 	if f != nil {
@@ -345,14 +347,14 @@ func (w *outliner) each(s *eachLoop) {
 	w.loop(s.body, head...)
 }
 
-// expressions visits expressions whose values may go anywhere.
+// expressions visits expressions whose values may escape anywhere.
 func (w *outliner) expressions(list ...expression) {
 	for _, e := range list {
 		w.uses(e, leaks)
 	}
 }
 
-// uses visits an expression whose value is used in a certain way.
+// uses visits an expression whose value is used as described by how.
 func (w *outliner) uses(e expression, how use) {
 	if f := w.holder(e); f != nil {
 		f.use = max(f.use, how)
@@ -407,7 +409,7 @@ func (w *outliner) body(function *functionNode) {
 	w.function = outer
 }
 
-// callee returns the name of the function of a call, or "".
+// callee returns the name of the called function, or "".
 func (w *outliner) callee(c *call) string {
 	if c.method != "" {
 		return ""
@@ -449,7 +451,7 @@ func (w *outliner) call(c *call, dropped bool) {
 	}
 }
 
-// isLinear reports whether a function takes no longer than a copy of its arguments, and calls no other one.
+// isLinear reports whether a function takes no longer than copying its arguments, and calls no other function.
 func isLinear(name string) bool {
 	switch name {
 	case "tonumber", "tostring", "type", "unpack", "select", "assert", "error", "next", "table.getn", "table.insert",

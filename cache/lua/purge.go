@@ -5,9 +5,10 @@ import (
 	"strings"
 )
 
-// IsPurge reports whether the text of a script proves that it scans once, deletes all keys that it finds, and does
-// nothing else. Its result is a constant, a sum over these keys, or their list. So it can run once for each part of a
-// keyspace. The proof knows only the usual loops, and any other script gives false.
+// IsPurge reports whether a script's source proves that it scans once, deletes every key that it finds, and does
+// nothing else. Its result must be a constant, a sum over those keys, or the list of them. Such a script can run
+// separately on each part of a keyspace. The proof only recognizes the common loop patterns, and returns false for any
+// other script.
 func IsPurge(text string) bool {
 	tree, err := parse("", text)
 	if err != nil || len(tree.body) == 0 {
@@ -26,14 +27,14 @@ type role uint8
 
 const (
 	noRole      role = iota
-	fixedRole        // it depends on no key
-	zeroRole         // a variable with 0, which may become a cursor or a counter
+	fixedRole        // doesn't depend on any key
+	zeroRole         // a variable set to 0, which may become a cursor or a counter
 	counterRole      // a sum over the keys so far
-	pageRole         // the reply to the present SCAN
-	keysRole         // the keys of that reply, or those of KEYS
+	pageRole         // the reply to the current SCAN
+	keysRole         // the keys in that reply, or in the reply to KEYS
 )
 
-// purgeProof visits the statements in their order. Its methods report whether a purge may have their argument.
+// purgeProof visits a script's statements in order. Each method reports whether its argument is allowed in a purge.
 type purgeProof struct {
 	roles   map[*variable]role
 	scanned bool
@@ -47,7 +48,7 @@ func (p *purgeProof) topStatement(s statement) bool {
 	return p.keysStatement(s)
 }
 
-// givesKeys is isKeys, but also accepts a call of KEYS if the script has not scanned yet.
+// givesKeys is like isKeys, but also accepts a call to KEYS if the script has not scanned yet.
 func (p *purgeProof) givesKeys(e expression) bool {
 	if pattern := commandArguments(e, "keys"); len(pattern) == 1 && !p.scanned {
 		p.scanned = true
@@ -69,7 +70,7 @@ func (p *purgeProof) declaration(s *localStatement) bool {
 			return false
 		case p.givesKeys(value):
 			p.roles[v] = keysRole
-		case isConstant, !p.scanned && p.isFixed(value): // a later error would come between the deletions
+		case isConstant, !p.scanned && p.isFixed(value): // a later error would interrupt the deletions
 			p.roles[v] = fixedRole
 		default:
 			return false
@@ -94,7 +95,7 @@ func (p *purgeProof) scanLoop(s *repeatLoop) bool {
 		return false
 	}
 	p.roles[cursor], p.roles[page], p.scanned = noRole, pageRole, true
-	defer delete(p.roles, page) // the last page of each part has other keys
+	defer delete(p.roles, page) // the last page differs between parts of the keyspace
 	continues := func(s statement) bool {
 		target, value := soleAssignment(s)
 		if number := argumentsOf(value, "tonumber"); len(number) == 1 {
@@ -107,7 +108,7 @@ func (p *purgeProof) scanLoop(s *repeatLoop) bool {
 	return ends && len(rest) == len(s.body)-2 && every(rest, p.keysStatement)
 }
 
-// keysStatement accepts those that treat all keys of a list alike, and do nothing if it is empty.
+// keysStatement accepts statements that treat all keys in a list alike, and do nothing if the list is empty.
 func (p *purgeProof) keysStatement(s statement) bool {
 	switch s := s.(type) {
 	case *localStatement:
@@ -138,7 +139,7 @@ func (p *purgeProof) conditional(condition expression, body []statement) bool {
 		every(body, func(s statement) bool { return p.deletion(s, isAll) || p.keysStatement(s) })
 }
 
-// countedLoop accepts the deletion of keys[i], or with a step that of unpack(keys, i, math.min(i + step - 1, #keys)).
+// countedLoop accepts a loop that deletes keys[i] or, if it has a step, unpack(keys, i, math.min(i + step - 1, #keys)).
 func (p *purgeProof) countedLoop(s *countLoop) bool {
 	if s.step == nil {
 		return p.forEachKey(s.body, func(e expression) bool {
@@ -201,7 +202,7 @@ func (p *purgeProof) isFixed(e expression) bool {
 	return p.roles[variableOf(e)] == fixedRole
 }
 
-// isField reports whether an expression is an element of the page.
+// isField reports whether e is the SCAN reply's element at the given position.
 func (p *purgeProof) isField(e expression, position int) bool {
 	field, ok := e.(*index)
 	return ok && p.roles[variableOf(field.object)] == pageRole && ordinal(field.key) == position
@@ -227,7 +228,7 @@ func isZero(e expression) bool {
 	return text == "0" || ok && c.value.isNumber() && c.value.num() == 0
 }
 
-// variableOf returns the local variable that an expression names, or nil.
+// variableOf returns the local variable that e refers to, or nil.
 func variableOf(e expression) *variable {
 	if name, ok := e.(*localName); ok {
 		return name.variable
@@ -243,7 +244,8 @@ func addedTo(v *variable, e expression) expression {
 	return nil
 }
 
-// soleAssignment returns the sides of a statement that sets one local variable. Otherwise the variable is nil.
+// soleAssignment returns both sides of a statement that assigns to exactly one local variable. For any other statement,
+// the variable is nil.
 func soleAssignment(s statement) (*variable, expression) {
 	if s, ok := s.(*localStatement); ok && len(s.variables) == 1 && len(s.values) == 1 {
 		return s.variables[0], s.values[0]
@@ -254,10 +256,10 @@ func soleAssignment(s statement) (*variable, expression) {
 	return nil, nil
 }
 
-// globalName is outliner.name without aliases.
+// globalName is like outliner.name, but doesn't resolve aliases.
 func globalName(e expression) string { return (&outliner{flows: map[*variable]*flow{}}).name(e) }
 
-// argumentsOf returns the arguments if an expression calls a global function, and otherwise nil.
+// argumentsOf returns the arguments if e is a call to the given global function, and otherwise nil.
 func argumentsOf(e expression, function string) []expression {
 	if c, ok := e.(*call); ok && c.method == "" && globalName(c.function) == function {
 		return c.arguments
@@ -265,7 +267,7 @@ func argumentsOf(e expression, function string) []expression {
 	return nil
 }
 
-// commandArguments is argumentsOf for a command of redis.call.
+// commandArguments returns the command's arguments if e is a redis.call of the given command, and otherwise nil.
 func commandArguments(e expression, command string) []expression {
 	words := argumentsOf(e, "redis.call")
 	if len(words) == 0 {

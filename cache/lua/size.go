@@ -2,10 +2,10 @@ package lua
 
 import "unsafe"
 
-// Bytes estimates the memory of the script, without its text. No budget of a run depends on it.
+// Bytes estimates the compiled script's memory, excluding its source. It doesn't affect any run's budget.
 func (s *Script) Bytes() int { return int(unsafe.Sizeof(*s.main)) + s.main.proto.bytes() }
 
-// bytes returns the memory of a function and of those within it.
+// bytes returns the memory used by a function and its nested functions.
 func (p *prototype) bytes() int {
 	n := int(unsafe.Sizeof(*p)) + arrayBytes(p.code) + arrayBytes(p.lines) + arrayBytes(p.names) +
 		arrayBytes(p.constants) + arrayBytes(p.functions) + arrayBytes(p.outer)
