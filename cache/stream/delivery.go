@@ -6,20 +6,21 @@ import (
 	"slices"
 )
 
-// This file orders the pending entries of a group as XREADGROUP CLAIM takes them: first those that XNACK has released, in the order of
-// their release, and then the others by the time of their last delivery. Among those of the same time, the id decides.
+// This file keeps a group's pending entries in the order in which XREADGROUP CLAIM takes them: first the entries that
+// XNACK released, in order of release, and then the rest by the time of their last delivery. Ties are broken by id.
 
-// nobody is the number of the consumer that has the released entries. Its keys have a position in place of an id, and the id as their value.
+// nobody is the number of the pseudo-consumer that owns the released entries. Its keys hold a position instead of an
+// id, and their values hold the id.
 const nobody = math.MaxUint32 - 1
 
-// Released reports whether the entry has no consumer, because XNACK has released it. Its Time is 0.
+// Released reports whether the entry has no consumer because XNACK released it. Its Time is then 0.
 func (p Pending) Released() bool { return p.consumer == nobody }
 
 func releasedKey(group uint32, position int64) key {
 	return ownedKey(group, nobody, ID{Seq: uint64(position)})
 }
 
-// releasedOf returns the rank of the first released entry of a group, and the number of these entries.
+// releasedOf returns the rank of a group's first released entry, and how many released entries it has.
 func (s *Stream) releasedOf(group uint32) (first, n int) {
 	if s.released == 0 {
 		return 0, 0
@@ -27,14 +28,14 @@ func (s *Stream) releasedOf(group uint32) (first, n int) {
 	return s.between(releasedKey(group, 0), ownedKey(group+1, 0, ID{}))
 }
 
-// Released returns the number of pending entries of a group that have no consumer.
+// Released returns how many of a group's pending entries have no consumer.
 func (s *Stream) Released(g Group) int {
 	_, n := s.releasedOf(g.number)
 	return n
 }
 
-// Release takes a pending entry from its consumer, and makes it the last of the released ones. p is the result of Pending with a new Count,
-// or else the group must not have it among its pending entries.
+// Release takes a pending entry away from its consumer, and appends it to the released entries. p must either come from
+// Pending, possibly with a new Count, or not be pending in the group at all.
 func (s *Stream) Release(g Group, p Pending) {
 	s.disown(g, p)
 	end := ownedKey(g.number+1, 0, ID{})
@@ -53,7 +54,7 @@ func (s *Stream) Release(g Group, p Pending) {
 	s.released++
 }
 
-// disown removes all keys of a pending entry except that of the group.
+// disown removes all of a pending entry's keys except the one in the group's own list.
 func (s *Stream) disown(g Group, p Pending) {
 	s.unorder(g, p)
 	if p.consumer != 0 && !p.Released() {
@@ -62,7 +63,7 @@ func (s *Stream) disown(g Group, p Pending) {
 	}
 }
 
-// unorder removes a pending entry from the order of claims.
+// unorder removes a pending entry from the claim order.
 func (s *Stream) unorder(g Group, p Pending) {
 	switch {
 	case p.Released():
@@ -75,7 +76,7 @@ func (s *Stream) unorder(g Group, p Pending) {
 	}
 }
 
-// order adds entries with ascending ids that were delivered at one time to the order of claims.
+// order adds entries that were delivered at the same time to the claim order. ids must be ascending.
 func (s *Stream) order(g Group, time int64, ids []ID) {
 	at := func(i int) (uint64, []byte) {
 		k := &s.memory.key
@@ -94,8 +95,9 @@ func (s *Stream) order(g Group, time int64, ids []ID) {
 // Ordered reports whether Order was called for the group.
 func (g Group) Ordered() bool { return g.ordered }
 
-// Order makes a group keep its pending entries in the order of their deliveries from now on. Groups that nobody claims from do not pay for
-// this order, and it is in no dump. The caller stores the group with SetGroup.
+// Order makes a group index its pending entries by delivery time from now on. The index is optional, so that groups
+// that never use CLAIM don't pay for it, and it is not saved in RDB files. The caller must store the group with
+// SetGroup.
 func (s *Stream) Order(g *Group) {
 	if g.ordered {
 		return
@@ -112,7 +114,7 @@ func (s *Stream) Order(g *Group) {
 	}, nil)
 }
 
-// sortedPending returns the pending entries of a group by their times and ids.
+// sortedPending returns a group's pending entries, sorted by time and id.
 func (s *Stream) sortedPending(g Group) []Pending {
 	all := make([]Pending, 0, s.PendingOf(g, Consumer{}))
 	s.EachPending(g, Consumer{}, ID{}, func(p Pending) bool {
@@ -125,8 +127,8 @@ func (s *Stream) sortedPending(g Group) []Pending {
 	return all
 }
 
-// EachOldest calls f for the pending entries of a group in the order of claims, until f returns false. f must not change the stream. If the
-// group is not Ordered, EachOldest has to sort the entries.
+// EachOldest calls f for a group's pending entries in claim order, until f returns false. f must not change the stream.
+// If the group is not Ordered, EachOldest has to sort the entries.
 func (s *Stream) EachOldest(g Group, f func(Pending) bool) {
 	more := true
 	visit := func(id ID) bool {
@@ -156,10 +158,10 @@ const (
 	mostOrderedGroup = 1<<(kindAt-timeBits) - 1
 )
 
-// keyTime returns a time as the keys of deliveries have it. Only a dump can contain one outside of their range.
+// keyTime clamps a time to the range that delivery keys can hold. Only an RDB file can contain a time outside it.
 func keyTime(time int64) uint64 { return uint64(min(max(time, 0), 1<<timeBits-1)) }
 
-// deliveryKey returns the key of a pending entry in the order of deliveries. Its name ends with the id.
+// deliveryKey returns a pending entry's key in the index by delivery time. The key's name ends with the id.
 func deliveryKey(group uint32, time int64, id ID) (k key) {
 	k.k = kindDelivery | uint64(min(group, mostOrderedGroup))<<timeBits
 	if group < mostOrderedGroup {

@@ -2,10 +2,11 @@ package stream
 
 import "math"
 
-// NodeLimit is the most entries in a node: stream-node-max-entries of Redis. 0 means its default, and a negative number no limit.
+// NodeLimit is the maximum number of entries per node, like Redis's stream-node-max-entries. 0 means the default, and a
+// negative number means no limit.
 type NodeLimit int64
 
-// LimitOf converts a value of the setting, for which 0 means no limit.
+// LimitOf converts a value of the setting, where 0 means no limit, to a NodeLimit.
 func LimitOf(setting int64) NodeLimit {
 	switch setting {
 	case nodeEntries:
@@ -26,7 +27,8 @@ func (l NodeLimit) entries() int64 {
 	return int64(l)
 }
 
-// TrimLimit returns the Limit of a Trim of entire nodes if the command gives none. As in Redis, that is 100 nodes, and a million entries at most.
+// TrimLimit returns the default Limit for a Trim of whole nodes. As in Redis, it is 100 nodes' worth of entries, up to
+// a million.
 func (l NodeLimit) TrimLimit() int64 {
 	if l <= 0 {
 		return DefaultLimit

@@ -7,10 +7,12 @@ import (
 	"slices"
 )
 
-// NameOf returns the name that XADD IDMPAUTO gives to a message with some fields and values. It does not depend on the order of the fields. The
-// result is valid until the next call with the same memory, which may be nil.
+// NameOf returns the name (idempotent id) that XADD IDMPAUTO gives to a message with these fields and values. It
+// doesn't depend on the order of the fields. The result is valid until the next call with the same memory, which may be
+// nil.
 //
-// The name is the sum of the first 16 bytes of SHA-256 over each pair. It is stored, so this function never changes. Redis has another one.
+// The name is the sum of the first 16 bytes of each pair's SHA-256. Names are stored, so this function must never
+// change. Redis uses a different one.
 func NameOf(fields [][]byte, memory *Memory) []byte {
 	if memory == nil {
 		memory = new(Memory)

@@ -4,31 +4,33 @@ import (
 	"duva/persist/rdb"
 )
 
-// This file has the state of XADD IDMP. A producer gives each message a name, which Redis calls its idempotent id. The stream remembers the
-// latest names of each producer with the ids of their entries, so that a message that is sent again is not added again.
+// This file holds the state for XADD IDMP. A producer gives each message a name, which Redis calls its idempotent id.
+// The stream remembers each producer's latest names along with their entry ids, so that a message that is resent is not
+// added twice.
 
 // Window limits the names that a stream remembers.
 type Window struct {
-	Seconds int64 // from the time in the id of the entry
-	Names   int64 // for each producer
+	Seconds int64 // how long a name is kept, measured from the time in its entry's id
+	Names   int64 // how many names are kept per producer
 }
 
-// DefaultWindow is the window of a stream for which none was set.
+// DefaultWindow is the window of a stream that has not been given one.
 var DefaultWindow = Window{rdb.StreamWindowSeconds, rdb.StreamWindowNames}
 
-// Idempotence has the window of a stream and its counters.
+// Idempotence holds a stream's window and counters.
 type Idempotence struct {
 	Window
-	Producers, Remembered int64 // producers and their names
-	Added, Duplicates     int64 // messages with a name that were ever added, and that were recognised
-	Expired               int64 // names that are stored, but do not count; only Stream.Idempotence sets it
+	Producers, Remembered int64 // the number of producers, and of their remembered names
+	Added, Duplicates     int64 // named messages ever added, and duplicates ever detected
+	Expired               int64 // names that have expired but are still stored; only set by Stream.Idempotence
 
-	numbers uint64 // the greatest number that a producer has had
-	oldest  uint64 // no key of kindAge has an earlier time
-	changed bool   // Save has to store the numbers
+	numbers uint64 // the highest producer number ever assigned
+	oldest  uint64 // a lower bound on the times in the kindAge keys
+	changed bool   // Save must store these fields
 }
 
-// idempotence returns the numbers as they are stored, with the names that have expired. It reads them once for an open stream.
+// idempotence returns the counters as stored, including names that have expired. It only reads them once per open
+// stream.
 func (s *Stream) idempotence() *Idempotence {
 	d := &s.messages
 	switch {
@@ -43,14 +45,15 @@ func (s *Stream) idempotence() *Idempotence {
 	return d
 }
 
-// changeIdempotence is idempotence for a caller that changes the numbers.
+// changeIdempotence is like idempotence, but marks the counters as changed.
 func (s *Stream) changeIdempotence() *Idempotence {
 	d := s.idempotence()
 	d.changed = true
 	return d
 }
 
-// saveIdempotence stores the numbers. A stream with the initial ones has no keys for them, so that it fits into an older dump.
+// saveIdempotence stores the counters. If they have their initial values, no keys are stored for them, so that the
+// stream fits an older RDB format.
 func (s *Stream) saveIdempotence() {
 	const size = 8 * 8
 	d := &s.messages
@@ -70,7 +73,7 @@ func (s *Stream) saveIdempotence() {
 	}
 }
 
-// Idempotence returns the numbers at a time: names that have expired do not count.
+// Idempotence returns the counters as of now, excluding names that have expired.
 func (s *Stream) Idempotence(now int64) Idempotence {
 	d := *s.idempotence()
 	if d.Producers == 0 {
@@ -97,12 +100,12 @@ func (s *Stream) Idempotence(now int64) Idempotence {
 // Window returns the window of the stream.
 func (s *Stream) Window() Window { return s.idempotence().Window }
 
-// expired reports whether the name of an entry with a time in its id has expired.
+// expired reports whether a name has expired by now. ms is the time in its entry's id.
 func (w Window) expired(ms uint64, now int64) bool {
 	return now >= w.Seconds*1000 && ms <= uint64(now-w.Seconds*1000)
 }
 
-// SetWindow changes the window. If it is another one than before, the stream forgets all names.
+// SetWindow sets the window. If that changes it, the stream forgets all names.
 func (s *Stream) SetWindow(w Window) {
 	if s.Window() == w {
 		return
@@ -113,16 +116,17 @@ func (s *Stream) SetWindow(w Window) {
 	d.Window, d.Producers, d.Remembered = w, 0, 0
 }
 
-// producer is the value of a producer's name. Its messages have the positions from first on.
+// producer is the value stored under a producer's name. Its messages are at count consecutive positions, starting at
+// first.
 type producer struct {
 	number       uint64
 	first, count uint64
-	oldest       uint64 // the time in the id of the first message, as in the key of kindAge; 0 if there is none
+	oldest       uint64 // the time in the first message's id, as in the kindAge key, or 0 if there is none
 }
 
-// The keys of a producer's messages are a ring of slots behind its own key:
+// The keys of a producer's messages form a ring of slots after the producer's own key:
 //
-//	kind | number of the producer 44 | messageMark | slot 14
+//	kind | producer number (44 bits) | messageMark | slot (14 bits)
 const (
 	numberAt    = 15
 	messageMark = 1 << (numberAt - 1)
@@ -134,23 +138,24 @@ func (p *producer) key(position uint64) uint64 {
 	return kindProducer | p.number<<numberAt | messageMark | position%slots
 }
 
-// rankOf returns the number of the producer's messages whose keys come before that of one of them.
+// rankOf returns how many of the producer's messages have keys that sort before message key k.
 func (p *producer) rankOf(k uint64) uint64 {
 	slot, first := k%slots, p.first%slots
 	if slot < first {
 		return slot
 	}
-	return slot - first + max(first+p.count, slots) - slots // those at the beginning of the ring come first
+	return slot - first + max(first+p.count, slots) - slots // messages that wrapped around sort first
 }
 
-// lookup returns the number of the key under which the name of a message has the id of its entry.
+// lookup returns the numeric key that maps a message's name to its entry id.
 func (p *producer) lookup(name []byte) uint64 {
 	return kindMessageName | p.number<<numberAt | spread(name)>>(64-numberAt)
 }
 
 func producerKey(name []byte) uint64 { return kindProducerName | spread(name)>>(64-kindAt) }
 
-// spread is the hash FNV-1a with a last multiplication. It only saves comparisons of names: no order of a reply or a dump depends on it.
+// spread is the FNV-1a hash with a final multiplication. It only serves to avoid comparing names: the order of replies
+// and RDB files doesn't depend on it.
 func spread(name []byte) uint64 {
 	h := uint64(0xcbf29ce484222325)
 	for _, c := range name {
@@ -198,13 +203,13 @@ func (s *Stream) setProducer(d *Idempotence, name []byte, p producer) {
 	rdb.AppendNumbers(v[:0], p.number, p.first, p.count, p.oldest)
 }
 
-// oldest returns the id of the entry of a producer's first message.
+// oldest returns the entry id of a producer's oldest message.
 func (s *Stream) oldest(p *producer) ID {
 	v, _ := s.m.Get(p.key(p.first), nil)
 	return readID(v)
 }
 
-// dropOldest forgets the first message of a producer.
+// dropOldest forgets a producer's oldest message.
 func (s *Stream) dropOldest(d *Idempotence, p *producer) {
 	k := p.key(p.first)
 	v, _ := s.m.Get(k, nil)
@@ -217,7 +222,8 @@ func (s *Stream) dropOldest(d *Idempotence, p *producer) {
 	d.Remembered--
 }
 
-// expire forgets the first messages of a producer as long as they have expired, but no more than most. It returns their number.
+// expire forgets up to limit of a producer's oldest messages, for as long as they have expired. It returns how many it
+// forgot.
 func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, most int64) (n int64) {
 	for ; n < most && p.count > 0 && d.expired(s.oldest(p).Ms, now); n++ {
 		s.dropOldest(d, p)
@@ -226,10 +232,11 @@ func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, most int6
 	return n
 }
 
-// sweptNames is the most names that one Sweep forgets. It is more than an entry can add, so that expired names do not pile up.
+// sweptNames is the maximum number of names that one Sweep forgets. It is more than one entry can add, so expired names
+// don't pile up.
 const sweptNames = 8
 
-// Sweep frees the memory of a few names that have expired, and so that of producers that send no more.
+// Sweep frees a few expired names, which eventually also frees the producers that have stopped sending.
 func (s *Stream) Sweep(now int64) {
 	if !s.idempotent {
 		return
@@ -248,7 +255,7 @@ func (s *Stream) Sweep(now int64) {
 	}
 }
 
-// Recall returns the id of the entry for which a producer has used a name. It forgets the names of the producer that have expired.
+// Recall returns the id of the entry that a producer added under name. It also forgets the producer's expired names.
 func (s *Stream) Recall(producerName, name []byte, now int64) (id ID, ok bool) {
 	p, ok := s.producer(producerName)
 	if !ok {
@@ -264,17 +271,18 @@ func (s *Stream) Recall(producerName, name []byte, now int64) (id ID, ok bool) {
 	return readID(v), true
 }
 
-// CountDuplicate counts a message that Recall has recognised.
+// CountDuplicate counts a message that Recall identified as a duplicate.
 func (s *Stream) CountDuplicate() { s.changeIdempotence().Duplicates++ }
 
-// Remember stores the id of the entry for a name that Recall does not know. If the producer has too many names then, it loses its first one.
+// Remember stores the entry id for a name that Recall doesn't know. If the producer then has too many names, its oldest
+// one is forgotten.
 func (s *Stream) Remember(producerName, name []byte, id ID) {
 	d := s.changeIdempotence()
 	d.Added++
 	s.remember(d, producerName, name, id)
 }
 
-// remember is Remember without the counter. It returns false if the producer has the name already.
+// remember is like Remember, but doesn't update Added. It returns false if the producer already has the name.
 func (s *Stream) remember(d *Idempotence, producerName, name []byte, id ID) bool {
 	p, ok := s.producer(producerName)
 	if !ok {
@@ -294,7 +302,7 @@ func (s *Stream) remember(d *Idempotence, producerName, name []byte, id ID) bool
 	return true
 }
 
-// loadIdempotence is Load for the elements from rdb.StreamWindow on.
+// loadIdempotence is the part of Load that handles rdb.StreamWindow and the element kinds after it.
 func (s *Stream) loadIdempotence(part rdb.StreamPart, text, value []byte) bool {
 	d, n := s.changeIdempotence(), func(i int) int64 { return int64(rdb.Number(value, i)) }
 	switch part {

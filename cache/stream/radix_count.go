@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// radixCount counts the nodes that the radix tree of Redis would have, so that XINFO STREAM need not visit all nodes of
-// the stream. The keys of that tree are the ids of these nodes, and a depth is a number of their bytes.
+// radixCount tracks how many nodes Redis's radix tree would have, so that XINFO STREAM doesn't have to visit every node
+// of the stream. The tree's keys are the ids of the stream's nodes, and depth is measured in bytes of those ids.
 //
-// The count leaves out a few nodes at both ends. So XADD and XTRIM change it only once for a whole batch of nodes.
+// The count excludes a few stream nodes at each end, so XADD and XTRIM only have to update it once per batch of nodes.
 type radixCount struct {
-	nodes       int // of the tree without both ends
-	front, back int // nodes of the stream that are left out; each fits into a byte
+	nodes       int // radix tree nodes, excluding both ends
+	front, back int // stream nodes excluded at each end; each count fits in a byte
 }
 
 const radixBatch = 64
 
-// ranks is a range of nodes, with both ends included.
+// ranks is an inclusive range of nodes.
 type ranks struct{ first, last int }
 
-// ExactRadixNodes is RadixNodes for a stream of any length. It visits only a few batches of nodes.
+// ExactRadixNodes is like RadixNodes, but exact for a stream of any length. It only visits a few batches of nodes.
 func (s *Stream) ExactRadixNodes() int {
 	counted := s.counted()
 	front := s.radixNodesOf(ranks{1, counted.first - 1}, ranks{1, counted.last})
@@ -29,7 +29,7 @@ func (s *Stream) ExactRadixNodes() int {
 
 func (s *Stream) counted() ranks { return ranks{s.radix.front + 1, s.Nodes - s.radix.back} }
 
-// countAddedNode counts the node that the map has got behind all others.
+// countAddedNode counts a node that was just appended to the map.
 func (s *Stream) countAddedNode() {
 	s.Nodes++
 	s.radix.back++
@@ -40,9 +40,9 @@ func (s *Stream) countAddedNode() {
 	}
 }
 
-// removeNode removes the node with a rank.
+// removeNode removes the node at rank.
 func (s *Stream) removeNode(rank int) {
-	if rank <= radixBatch { // a queue will soon remove the next ones, too
+	if rank <= radixBatch { // a queue will soon remove the following nodes too
 		s.leaveOutFirst(rank)
 	}
 	switch counted := s.counted(); {
@@ -67,7 +67,7 @@ func (s *Stream) removeFirstNodes(n int) {
 	s.Nodes -= n
 }
 
-// leaveOutFirst takes batches out of the count until it has none of the first n nodes.
+// leaveOutFirst excludes batches from the count until none of the first n nodes is counted.
 func (s *Stream) leaveOutFirst(n int) {
 	for counted := s.counted(); counted.first <= min(n, counted.last); counted = s.counted() {
 		s.radix.front = min(s.radix.front+radixBatch, counted.last)
@@ -75,8 +75,8 @@ func (s *Stream) leaveOutFirst(n int) {
 	}
 }
 
-// radixNodesOf returns how many nodes the tree of whole has only because of a part of it. That part touches only the
-// paths to its two neighbours, so a small tree with the branches of these paths gives the same difference.
+// radixNodesOf returns how many nodes part contributes to the radix tree of whole. part only affects the paths to its
+// two neighbors, so a small tree with just the branches along those paths gives the same difference.
 func (s *Stream) radixNodesOf(part, whole ranks) int {
 	n := part.last + 1 - part.first
 	if n == 0 {
@@ -98,7 +98,7 @@ func (s *Stream) radixNodesOf(part, whole ranks) int {
 	return with - radixNodes(slices.Delete(ids, before, before+n), 0)
 }
 
-// appendBranches appends the id with a rank, and one id for each branch that leaves its path in the direction step.
+// appendBranches appends the id at rank, plus one id for each branch that leaves its path in the direction of step.
 func (s *Stream) appendBranches(ids [][idBytes]byte, rank, step int, whole ranks) [][idBytes]byte {
 	var path ID
 	for start := rank; whole.first <= rank && rank <= whole.last; {
@@ -112,8 +112,8 @@ func (s *Stream) appendBranches(ids [][idBytes]byte, rank, step int, whole ranks
 	return ids
 }
 
-// outermostRank returns the rank of the last node whose id begins with depth bytes of id, or that of the first one
-// if step is negative.
+// outermostRank returns the rank of the last node whose id shares its first depth bytes with id, or of the first such
+// node if step is negative.
 func (s *Stream) outermostRank(id ID, depth, step int) int {
 	rest := ID{MaxID.Ms >> (8 * depth), MaxID.Seq >> (8 * max(0, depth-8))}
 	if step > 0 {

@@ -1,15 +1,15 @@
 package stream
 
-// References says how the deletion of an entry treats the groups that refer to it.
+// References says how deleting an entry affects the consumer groups that refer to it.
 type References uint8
 
 const (
-	KeepReferences   References = iota // KEEPREF: the entry stays pending in them
-	DeleteReferences                   // DELREF: the entry is not pending in any group afterwards
-	OnlyAcknowledged                   // ACKED: the entry stays until all groups have delivered it, and none has it pending
+	KeepReferences   References = iota // KEEPREF: the entry stays pending in those groups
+	DeleteReferences                   // DELREF: the entry is removed from every group's pending list
+	OnlyAcknowledged                   // ACKED: the entry is kept until every group has delivered and acknowledged it
 )
 
-// readers are all groups of a stream.
+// readers holds all of a stream's groups.
 type readers struct {
 	groups    []Group
 	delivered ID // all groups have delivered the entries up to this id
@@ -27,7 +27,7 @@ func (s *Stream) readers() readers {
 	return r
 }
 
-// needs reports whether a group has not delivered an entry yet, or has it pending.
+// needs reports whether any group has yet to deliver an entry, or still has it pending.
 func (s *Stream) needs(r readers, id ID) bool {
 	if r.delivered.Less(id) {
 		return true
@@ -40,7 +40,7 @@ func (s *Stream) needs(r readers, id ID) bool {
 	return false
 }
 
-// forget removes an entry from the pending ones of all groups, and reports whether one had it.
+// forget removes an entry from every group's pending list, and reports whether any group had it.
 func (s *Stream) forget(r readers, id ID) (found bool) {
 	for _, g := range r.groups {
 		found = s.Acknowledge(g, id) || found
@@ -53,12 +53,12 @@ type Outcome uint8
 
 const (
 	Missing   Outcome = iota // the entry does not exist
-	Forgotten                // the entry does not exist, but it was pending until now
+	Forgotten                // the entry does not exist, but was pending until now
 	Deleted
-	Needed // the entry stays because of OnlyAcknowledged; it may not exist
+	Needed // the entry is kept because of OnlyAcknowledged; it may not exist
 )
 
-// Discard is Delete with a rule for the groups.
+// Discard is like Delete, but treats the groups' references as specified by how.
 func (s *Stream) Discard(id ID, how References) Outcome {
 	otherwise := Missing
 	switch {
@@ -73,13 +73,15 @@ func (s *Stream) Discard(id ID, how References) Outcome {
 	return otherwise
 }
 
-// TrimWith is Trim with a rule for the groups. An entry that has to stay does not protect those behind it, and it counts for the Length to keep.
-// As in Redis, only KeepReferences spares a part of a node because of Nodes. lookups is the number of searches for an entry in a group.
+// TrimWith is like Trim, but treats the groups' references as specified by how. An entry that must be kept doesn't
+// protect the entries after it, and it counts toward Trim.Length. As in Redis, Trim.Nodes only spares partial nodes
+// with KeepReferences. lookups is the number of times that an entry was looked up in a group.
 func (s *Stream) TrimWith(t Trim, how References) (removed int64, lookups int) {
 	return s.TrimEach(t, how, func([]ID) {})
 }
 
-// TrimEach is TrimWith. Unless the rule is KeepReferences, it passes the removed ids to visit, which must copy them.
+// TrimEach is like TrimWith, but also passes the removed ids to visit, which must copy them. It doesn't call visit with
+// KeepReferences.
 func (s *Stream) TrimEach(t Trim, how References, visit func([]ID)) (removed int64, lookups int) {
 	if how == KeepReferences {
 		return s.Trim(t), 0
