@@ -5,25 +5,26 @@ import (
 	"slices"
 )
 
-// Annexes provides annexes. An annex is a Memory with the blocks of one container and of its views, so it can pass to
-// another store as a whole. It wastes more than memory that many containers share. So a container moves there when it
-// has become so large that a copy would soon take long, and returns when it has shrunk.
+// Annexes allocates annexes. An annex is a per-container arena: a Memory that holds only the blocks of one container
+// and its views, so that it can be handed to another store as a whole. It wastes more space than memory that many
+// containers share. So a container only moves into an annex when it is so large that copying it would soon be slow, and
+// moves back when it has shrunk.
 type Annexes interface {
 	New() Memory
-	Bytes(annex Memory) int // of its blocks, without compression
+	Bytes(annex Memory) int // the uncompressed size of its blocks
 
-	// Take moves a long block to another memory without a copy, and returns its number there. The old block has no
-	// content then, but is still to be freed. Take returns 0 if the block has to be copied.
+	// Take moves a large block to another memory without copying it, and returns its new number. The old block is then
+	// empty, but must still be freed. Take returns 0 if the block has to be copied.
 	Take(to, from Memory, block uint32) uint32
 }
 
-// UseAnnexes gives containers an annex when they have from three quarters to all of so many bytes.
+// UseAnnexes enables annexes. A container gets one when its size is between three quarters of bytes and bytes.
 func (s *Store) UseAnnexes(a Annexes, bytes int) { s.annexes, s.annexFrom = a, uint32(bytes) }
 
-// DropAnnex forgets an annex that has no blocks any more.
+// DropAnnex forgets an annex that has no blocks left.
 func (s *Store) DropAnnex(annex Memory) { s.memories[slices.Index(s.memories, annex)] = nil }
 
-// addAnnex returns the number of an annex that is new to the store.
+// addAnnex adds an annex to the store, and returns its number.
 func (s *Store) addAnnex(annex Memory) uint32 {
 	i := slices.Index(s.memories, nil)
 	if i < 0 {
@@ -33,7 +34,8 @@ func (s *Store) addAnnex(annex Memory) uint32 {
 	return uint32(i)
 }
 
-// The value of a large container ends with its place: inAnnex and the number of its annex, or else its weight.
+// A large container's value ends with its place: inAnnex plus the annex's number if it has an annex, and otherwise its
+// weight.
 const inAnnex = 1 << 31
 
 func (t *Container) appendPlace(value []byte) []byte {
@@ -58,13 +60,14 @@ func annexOf(value []byte) uint32 {
 
 func (t *Container) memory() Memory { return t.s.memories[t.annex] }
 
-// gain adds to the weight, which estimates the bytes of a container from above. Only weigh lowers it.
+// gain adds to the weight, which is an upper estimate of the container's size. Only weigh lowers it.
 func (t *Container) gain(bytes int) {
 	t.weight = uint32(min(int64(t.weight)+int64(bytes), inAnnex-1))
 	t.changes.Raw = true
 }
 
-// weigh measures a container whose weight has reached the limit, and moves it to an annex if it is nearly that large.
+// weigh measures a container whose weight has reached the limit, and moves it to an annex if its real size is close to
+// the limit.
 func (t *Container) weigh() (moved bool) {
 	if t.view != nil || t.annex != 0 {
 		return false
@@ -77,8 +80,8 @@ func (t *Container) weigh() (moved bool) {
 	return t.annex != 0
 }
 
-// Settle is Value for a container that has changed. It first moves the container to an annex or back, as its size
-// demands.
+// Settle is like Value, but for a container that has changed. It first moves the container into or out of an annex if
+// its size requires that.
 func (t *Container) Settle() []byte {
 	t.flush()
 	if s := t.s; t.weight >= s.annexFrom {
@@ -90,9 +93,9 @@ func (t *Container) Settle() []byte {
 	return t.Value()
 }
 
-// MoveTo moves a large container to another store, with the same functions for hashes and the same use of annexes.
-// It returns the annex that has passed to that store, or nil if it has copied the blocks. It copies those of a
-// container without an annex, with views, or with drafts, which only the caller knows.
+// MoveTo moves a large container to another store, which must use the same hash functions and annex settings. It
+// returns the annex that was handed over to that store, or nil if it copied the blocks. It has to copy if the container
+// has no annex, has views, or has drafts. Only the caller knows about drafts, so it passes that in.
 func (t *Container) MoveTo(to *Store, drafts bool) (annex Memory) {
 	from, old := t.s, t.annex
 	switch {
@@ -122,7 +125,7 @@ func (t *Container) MoveTo(to *Store, drafts bool) (annex Memory) {
 	return annex
 }
 
-// holds reports whether e has blocks of an annex that count in Store.held.
+// holds reports whether e has blocks in the given annex that count toward Store.held.
 func (e ended) holds(annex uint32) bool { return e.annex == annex && e.held && len(e.saved) > 0 }
 
 // moveBlocks copies all blocks to another memory. Views keep the old ones.
@@ -143,12 +146,12 @@ func (t *Container) moveBlocks(to *Store, annex uint32) {
 	to.version++
 }
 
-// mover copies trees from one memory to another. Its methods return the new number of a block.
+// mover copies trees from one memory to another. Its methods return the block's new number.
 type mover struct {
 	source   *Store
 	from, to Memory
-	annexes  Annexes           // takes the long leaves; nil: they are copied, too
-	leaves   map[uint32]uint32 // of a sorted set: their new numbers by the old ones
+	annexes  Annexes           // moves large leaves without copying; if nil, they are copied too
+	leaves   map[uint32]uint32 // for a sorted set: maps old leaf numbers to new ones
 }
 
 func (m *mover) tree(block uint32, height int, leaf func(uint32) uint32) uint32 {

@@ -5,22 +5,23 @@ import (
 	"sort"
 )
 
-// A bare set is a small set whose leaf has no keys. It has the same order as others, so a search computes the hashes
-// of the members that it compares. One byte follows the leaf in the value: Container.outgrown.
+// A bare set is a small set whose leaf doesn't store keys (the members' hashes). It has the same order as any other
+// set, so a search hashes each member that it compares. In the value, the leaf is followed by one byte,
+// Container.outgrown.
 //
-// Scripts in old log entries can observe the memory of the tree that the set would be with keys, which depends on the
-// order of the changes. So without [Set.AllowBare], a set is bare only while [Set.AddByHash] gets the members in their
-// order, as from a snapshot. [Set.AddKeys] then builds exactly that tree.
+// Scripts in old log entries can observe how much memory the set would use as a tree with keys, and that depends on the
+// order of the changes. So without [Set.AllowBare], a set only stays bare while [Set.AddByHash] receives the members in
+// order, as it does from a snapshot. [Set.AddKeys] can then build exactly that tree.
 const (
-	fewestBare = 8   // members; the keys of fewer take little memory
-	mostBare   = 128 // members; a set with more gets keys
-	bareLeaves = 4   // a set that is longer than so many leaves gets keys, because each change copies the value
+	fewestBare = 8   // members; with fewer, the keys take little memory
+	mostBare   = 128 // members; a larger set gets keys
+	bareLeaves = 4   // a set larger than this many leaves gets keys, because every change copies the value
 )
 
-// Bare reports whether the container, whose type is known, is a bare set.
+// Bare reports whether the container is a bare set. Its type must already be known.
 func (t *Container) Bare() bool { return t.width == 0 && t.form == setForm }
 
-// AllowBare lets an open set become and stay bare in whatever order its members arrive.
+// AllowBare lets an open set become and stay bare, regardless of the order in which its members arrive.
 func (m *Set) AllowBare() { m.mayBeBare = true }
 
 // findBare is find for a bare set.
@@ -38,8 +39,8 @@ func (t *Container) findBare(p *path, k uint64, member []byte) (found bool) {
 	return found
 }
 
-// addBare adds a member with the hash k if the set is or can become bare. If done is false, the set has keys, and the
-// member is still to be added. byHash says that the caller is AddByHash.
+// addBare adds a member with hash k if the set is bare or can become bare. If done is false, the set has keys, and the
+// caller must still add the member. byHash is true if the caller is AddByHash.
 func (m *Set) addBare(k uint64, member []byte, byHash bool) (added, done bool) {
 	if m.root != 0 || !m.Bare() && m.size < fewestBare {
 		return false, false
@@ -66,7 +67,7 @@ func (m *Set) addBare(k uint64, member []byte, byHash bool) (added, done bool) {
 	return true, true
 }
 
-// AddKeys turns a bare set into one with keys. It does not write to the value that was opened.
+// AddKeys converts a bare set to one with keys. It doesn't modify the value that the set was opened from.
 func (m *Set) AddKeys() {
 	if !m.Bare() {
 		return

@@ -1,41 +1,43 @@
 package types
 
-// Compressor lets the memories of a store keep leaves of lists and hashes compressed. Memory.At returns a decoded copy
-// of such a leaf, which is only for reading. The leaf keeps its number, so views and drafts notice nothing.
+// Compressor lets a store's memories keep the leaves of lists and hashes compressed. For such a leaf, Memory.At returns
+// a read-only decoded copy. The leaf keeps its number, so views and drafts are unaffected.
 type Compressor interface {
-	// Measure returns the sizes of a block without decoding it. It returns zeros for a raw block.
+	// Measure returns a block's sizes without decoding it. It returns zeros for an uncompressed (raw) block.
 	Measure(m Memory, block uint32) (used, raw, stored int)
 
-	// Expand makes a block raw, and reports whether it was compressed.
+	// Expand decompresses a block in place, and reports whether it was compressed.
 	Expand(m Memory, block uint32) bool
 
-	// Copy returns a new block with the compressed bytes of another one, or 0 if the caller has to copy raw bytes.
+	// Copy copies a block in its compressed form, and returns the new block, or 0 if the caller has to copy the raw
+	// bytes.
 	Copy(to, from Memory, block uint32) uint32
 }
 
-// partialCompressor is a Compressor with which most commands need not decode a whole leaf.
+// partialCompressor is a Compressor that spares most commands from decoding a whole leaf.
 type partialCompressor interface {
 	Compressor
 
-	// Prefix decodes the start of a compressed leaf, until it has as many bytes as need returns for those so far. The
-	// result is valid until the next call. The caller may change it, unless it is the whole leaf.
+	// Prefix decodes the start of a compressed leaf. It calls need with the bytes decoded so far, and stops once it has
+	// as many as need returns. The result is valid until the next call. The caller may modify it, unless it is the
+	// whole leaf.
 	Prefix(m Memory, block uint32, need func(prefix []byte) int) []byte
 
-	// Filter returns the bytes that Store.BuildFilters has filled for a leaf. A raw leaf has none.
+	// Filter returns the filter that Store.BuildFilters built for a leaf. A raw leaf has none.
 	Filter(m Memory, block uint32) []byte
 
-	// Fit lowers the raw size of a compressed leaf to that of a new block for its bytes.
+	// Fit lowers a compressed leaf's raw size to the size that a new block with the same bytes would have.
 	Fit(m Memory, block uint32)
 }
 
-// wholeLeaves makes a partialCompressor of any Compressor.
+// wholeLeaves adapts any Compressor to partialCompressor.
 type wholeLeaves struct{ Compressor }
 
 func (wholeLeaves) Prefix(m Memory, block uint32, _ func([]byte) int) []byte { return m.At(block) }
 func (wholeLeaves) Filter(Memory, uint32) []byte                             { return nil }
 func (wholeLeaves) Fit(Memory, uint32)                                       {}
 
-// UseCompressor must be called when the store gets a compressed leaf.
+// UseCompressor must be called once the store contains a compressed leaf.
 func (s *Store) UseCompressor(c Compressor) {
 	partial, ok := c.(partialCompressor)
 	if !ok && c != nil {
@@ -56,7 +58,7 @@ func (s *Store) isCompressed(m Memory, block uint32) bool {
 	return raw != 0
 }
 
-// sizesOf returns the memory of a block without compression, and as it is.
+// sizesOf returns a block's uncompressed size and its actual size.
 func (s *Store) sizesOf(m Memory, block uint32) (raw, stored int) {
 	if _, raw, stored = s.measure(m, block); raw != 0 {
 		return raw, stored
@@ -65,7 +67,7 @@ func (s *Store) sizesOf(m Memory, block uint32) (raw, stored int) {
 	return raw, raw
 }
 
-// copyCompressed is Compressor.Copy for a store that may have no Compressor.
+// copyCompressed calls Compressor.Copy, or returns 0 if the store has no Compressor.
 func (s *Store) copyCompressed(to, from Memory, block uint32) uint32 {
 	if s.compressor == nil {
 		return 0
@@ -73,14 +75,14 @@ func (s *Store) copyCompressed(to, from Memory, block uint32) uint32 {
 	return s.compressor.Copy(to, from, block)
 }
 
-// expand precedes a change of a block. The store must have a Compressor.
+// expand decompresses a block before it is changed. The store must have a Compressor.
 func (t *Container) expand(block uint32) {
 	if t.s.compressor.Expand(t.memory(), block) {
 		t.changes.Raw, t.changes.Expanded = true, true
 	}
 }
 
-// compressedLength returns the used bytes of a leaf if it is compressed, and otherwise 0.
+// compressedLength returns a compressed leaf's used bytes, or 0 if the leaf is not compressed.
 func (t *Container) compressedLength(block uint32) int {
 	if t.s.compressor == nil {
 		return 0
@@ -88,7 +90,7 @@ func (t *Container) compressedLength(block uint32) int {
 	return t.measureLength(block)
 }
 
-// measureLength is apart from compressedLength, so that the compiler inlines that.
+// measureLength is separate from compressedLength so that the latter can be inlined.
 func (t *Container) measureLength(block uint32) (used int) {
 	if block != 0 && (t.width == 0 || t.pairs) {
 		used, _, _ = t.s.compressor.Measure(t.memory(), t.resolve(block))
@@ -96,7 +98,7 @@ func (t *Container) measureLength(block uint32) (used int) {
 	return used
 }
 
-// decodePrefix is partialCompressor.Prefix.
+// decodePrefix calls partialCompressor.Prefix on one of the container's blocks.
 func (t *Container) decodePrefix(block uint32, need func(prefix []byte) int) []byte {
 	return t.s.compressor.Prefix(t.memory(), t.resolve(block), need)
 }
@@ -118,7 +120,7 @@ func (t *Container) head(p *path) (n, bytes int) {
 	return count(b), used(b)
 }
 
-// leafItem returns what the parent knows about the leaf on a path. A leaf without a parent has the key 0.
+// leafItem returns the parent's item for the leaf on a path. A leaf without a parent has key 0.
 func (t *Container) leafItem(p *path) item {
 	if t.height == 0 {
 		return item{child: t.root, below: uint32(t.size)}
@@ -126,7 +128,7 @@ func (t *Container) leafItem(p *path) item {
 	return itemAt(t.at(p[1].block), p[1].i)
 }
 
-// keyFor returns the key that the leaf on a path needs in another place.
+// keyFor returns the key that the leaf on a path needs if it moves to another position in its parent.
 func (t *Container) keyFor(p *path) uint64 {
 	if t.width == 0 {
 		return t.leafItem(p).key
@@ -134,8 +136,8 @@ func (t *Container) keyFor(p *path) uint64 {
 	return key(t.outline(p[0].block), t.width, 0)
 }
 
-// splitAtEdge is split for a path to the start or the end of a compressed leaf, which stays compressed. The path then
-// leads to the empty leaf.
+// splitAtEdge is like split, but for a path to the start or end of a compressed leaf, which stays compressed.
+// Afterwards, the path leads to the new empty leaf.
 func (t *Container) splitAtEdge(p *path, k uint64) {
 	old, empty := t.leafItem(p), t.alloc(headBytes)
 	if p[0].i > 0 {
@@ -149,17 +151,17 @@ func (t *Container) splitAtEdge(p *path, k uint64) {
 	p[0].block, p[0].i = empty, 0
 }
 
-// Changes says which leaves may be worth compressing after a container has changed.
+// Changes describes which leaves may be worth compressing after a container has changed.
 type Changes struct {
-	From, To uint32 // the changed elements of a list lie between these ranks; removals at its ends do not count
-	Raw      bool   // a leaf is new, has got a long element, or has been expanded
+	From, To uint32 // the range of ranks that changed in a list, not counting removals at either end
+	Raw      bool   // a leaf was added, got a large element, or was decompressed
 	Expanded bool
 }
 
 // Changes returns the changes since the container was opened.
 func (t *Container) Changes() Changes { return t.changes }
 
-// note adds a rank. An insertion moves the elements behind it, so the range always grows.
+// note adds a rank to the range. An insertion shifts the elements after it, so the range always grows.
 func (c *Changes) note(rank int) {
 	if c.To == 0 {
 		c.From = uint32(rank)
@@ -167,44 +169,44 @@ func (c *Changes) note(rank int) {
 	c.From, c.To = min(c.From, uint32(rank)), max(c.To, uint32(rank))+1
 }
 
-// noteRemoval precedes the removal of n elements from a rank on.
+// noteRemoval must be called before removing n elements starting at rank.
 func (l *List) noteRemoval(rank, n int) {
 	if inside := rank > 0 && rank+n < l.Len(); inside || l.changes.To != 0 {
 		l.changes.note(rank)
 	}
 }
 
-// Leaf is a block with the elements of a large container from one rank up to another.
+// Leaf is a block that holds a large container's elements from rank From up to To.
 type Leaf struct {
 	Memory   Memory
 	Block    uint32
 	From, To int
 
-	parent uint32 // 0: the leaf is the root
-	place  int    // in the parent
+	parent uint32 // 0 if the leaf is the root
+	place  int    // the leaf's position in its parent
 }
 
-// Bytes returns the used part of the leaf, for reading.
+// Bytes returns the used part of the leaf, which must not be modified.
 func (l Leaf) Bytes() []byte {
 	b := l.Memory.At(l.Block)
 	return b[:used(b)]
 }
 
-// LeafAt returns the leaf of the element with a rank, without decoding it. The container must be large.
+// LeafAt returns the leaf that holds the element at rank, without decoding it. The container must be large.
 func (t *Container) LeafAt(rank int) Leaf {
 	var p path
 	t.seek(&p, rank)
 	return t.leafOn(&p, rank-p[0].i)
 }
 
-// leafOn returns the leaf on a path, whose first element has a rank.
+// leafOn returns the leaf on a path. rank is the rank of the leaf's first element.
 func (t *Container) leafOn(p *path, rank int) Leaf {
 	end := rank + int(t.leafItem(p).below)
 	return Leaf{t.memory(), t.resolve(p[0].block), rank, end, t.resolve(p[1].block), p[1].i}
 }
 
-// RawLeaves passes the leaves of a large container that are not compressed to f. It returns the memory that all leaves
-// would take raw.
+// RawLeaves calls f for each uncompressed leaf of a large container. It returns the total uncompressed size of all
+// leaves.
 func (t *Container) RawLeaves(f func(Leaf)) (bytes int) {
 	var p path
 	t.seek(&p, 0)

@@ -5,22 +5,24 @@ import (
 	"slices"
 )
 
-// ExpiringHash is a hash whose fields may have deadlines. It knows no clock: an expired field stays until somebody deletes it. The
-// fields have the order of a large [Hash], and the same cursors. An index of the deadlines follows them in the same tree:
+// ExpiringHash is a hash whose fields may have deadlines (expiration times). It has no clock, so an expired field stays
+// until it is deleted. The fields have the same order and cursors as in a large [Hash]. They are followed, in the same
+// tree, by an index of the deadlines:
 //
 //	        key                                            name                   value
 //	field   hash of the field (32 bits)                    field                  deadline (6; 0: none), value
 //	index   1 | deadline (46) | upper 17 bits of the hash  lower 2 bytes of hash  none
 //
-// So the index takes 12 bytes for a field of any length. If two fields agree in deadline and hash, the name of the later entry
-// continues with its field. Len counts the entries of both kinds.
+// So the index takes 12 bytes per field, however long the field is. If two fields have the same deadline and hash, the
+// later index entry has its field appended to its name. Len counts both kinds of entries.
 //
-// The stored value ends with a summary, so that the keyspace need not open the hash: see [Deadlines].
+// The stored value ends with a summary, so that the keyspace doesn't have to open the hash; see [Deadlines].
 type ExpiringHash struct{ Container }
 
 var expiringForm = form{small: 8, large: 8, pairs: true, expiring: true}
 
-// MaxDeadline is the latest deadline of a field, as in Redis. In Unix milliseconds it lies in the year 4199.
+// MaxDeadline is the latest deadline that a field can have, as in Redis. In Unix milliseconds, it falls in the year
+// 4199.
 const MaxDeadline = 1<<46 - 1
 
 const (
@@ -36,7 +38,7 @@ func indexKey(deadline int64, hash uint64) uint64 {
 
 func indexDeadline(k uint64) int64 { return int64(k &^ indexStart >> indexHashBits) }
 
-// indexHash returns the hash of the field to which an entry of the index belongs.
+// indexHash returns the hash of the field that an index entry belongs to.
 func indexHash(k uint64, name []byte) uint64 {
 	return k&(1<<indexHashBits-1)<<(32-indexHashBits) | uint64(binary.BigEndian.Uint16(name))
 }
@@ -49,14 +51,14 @@ func appendDeadline(b []byte, deadline int64) []byte {
 	return binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(deadline)), uint16(deadline>>32))
 }
 
-// fieldOf returns the parts of the entry of a field.
+// fieldOf splits a field's entry into its parts.
 func fieldOf(e []byte) (field, value []byte, deadline int64) {
 	field, value = pair(e)
 	return field, value[deadlineBytes:], readDeadline(value)
 }
 
-// Deadlines returns the summary in the stored value of an ExpiringHash. first is the earliest deadline, or 0 if no field has one. end is
-// the latest deadline if all fields have one, and otherwise 0.
+// Deadlines returns the summary from an ExpiringHash's stored value. first is the earliest deadline, or 0 if no field
+// has one. end is the latest deadline if every field has one, and otherwise 0.
 func Deadlines(value []byte) (first, end int64) {
 	summary := value[len(value)-summaryBytes:]
 	return readDeadline(summary), readDeadline(summary[deadlineBytes:])
@@ -78,8 +80,8 @@ func (t *Container) appendSummary(value []byte) []byte {
 	return appendDeadline(appendDeadline(value, first), end)
 }
 
-// resum keeps the summary right after a field has changed, or leaves it to Value. old and deadline are those of the field before and
-// after, or absent.
+// resum updates the summary after a field has changed or, if it can't, leaves Value to recompute it. old and deadline
+// are the field's deadlines before and after the change. Either may be absent.
 func (h *ExpiringHash) resum(old, deadline int64) {
 	if !h.summed {
 		return
@@ -104,7 +106,8 @@ func (h *ExpiringHash) resum(old, deadline int64) {
 // absent is the deadline of a field that does not exist.
 const absent = -1
 
-// locate finds a field, and remembers its leaf: a command usually reads a field and then changes it. p has only the leaf and the place.
+// locate finds a field, and caches its leaf, because a command usually reads a field and then changes it. Only the leaf
+// and the position in it are set in p.
 func (h *ExpiringHash) locate(p *path, k uint64, field []byte) bool {
 	return (*Map)(h).get(p, k, field)
 }
@@ -116,7 +119,7 @@ func (h *ExpiringHash) rankOf(k uint64) int {
 	return h.rank(&p)
 }
 
-// rankAfter returns the rank of the first entry of the index whose deadline is later than now.
+// rankAfter returns the rank of the first index entry whose deadline is after now.
 func (h *ExpiringHash) rankAfter(now int64) int {
 	if now >= MaxDeadline {
 		return h.Len()
@@ -124,10 +127,10 @@ func (h *ExpiringHash) rankAfter(now int64) int {
 	return h.rankOf(indexKey(max(0, now+1), 0))
 }
 
-// Fields returns the number of fields, the expired ones included.
+// Fields returns the number of fields, including expired ones.
 func (h *ExpiringHash) Fields() int { return h.rankOf(indexStart) }
 
-// Count returns the number of fields whose deadline is later than now or that have none, and the number of the others.
+// Count returns how many fields are alive at time now, and how many have expired.
 func (h *ExpiringHash) Count(now int64) (living, expired int) {
 	fields := h.Fields()
 	expired = h.rankAfter(now) - fields
@@ -145,7 +148,8 @@ func (h *ExpiringHash) NextDeadline(now int64) int64 {
 	return indexDeadline(key(h.at(p[0].block), h.width, p[0].i))
 }
 
-// Get returns the value of a field and its deadline, or 0. The value is valid until the next change of any container.
+// Get returns a field's value and its deadline, which is 0 if it has none. The value is valid until any container is
+// changed.
 func (h *ExpiringHash) Get(field []byte) (value []byte, deadline int64, ok bool) {
 	var p path
 	if !h.locate(&p, uint64(h.s.hash(field)), field) {
@@ -155,8 +159,8 @@ func (h *ExpiringHash) Get(field []byte) (value []byte, deadline int64, ok bool)
 	return value, deadline, true
 }
 
-// Set sets the value and the deadline of a field. It returns the deadline that the field had, and reports whether the field is new.
-// The field must not be a part of this hash's memory.
+// Set sets a field's value and deadline. It returns the previous deadline, and whether the field is new. field must not
+// point into this hash's memory.
 func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, added bool) {
 	e := append(appendDeadline(h.s.pairEntry(field, nil), deadline), value...)
 	h.s.scratch = e
@@ -174,8 +178,8 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 	return old, added
 }
 
-// Append is Set for a field without a deadline. It is faster, and resizes no blocks, if many fields arrive in their
-// order. A call of Fields must follow the last one.
+// Append is like Set, for a field without a deadline. If many fields arrive in order, it is faster and doesn't resize
+// any blocks. Fields must be called after the last Append.
 func (h *ExpiringHash) Append(field, value []byte) {
 	e := append(appendDeadline(h.s.pairEntry(field, nil), 0), value...)
 	if h.s.scratch = e; h.summed || !h.append(uint64(h.s.hash(field)), field, e) {
@@ -183,7 +187,7 @@ func (h *ExpiringHash) Append(field, value []byte) {
 	}
 }
 
-// SetDeadline changes the deadline of a field that exists; 0 removes it.
+// SetDeadline changes an existing field's deadline. A deadline of 0 removes it.
 func (h *ExpiringHash) SetDeadline(field []byte, deadline int64) {
 	k := uint64(h.s.hash(field))
 	var p path
@@ -234,7 +238,7 @@ func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
 	}
 }
 
-// findIndexed finds the entry of a field in the index. short is its name, unless another entry has the same key.
+// findIndexed finds a field's index entry. The entry's name is short, unless another entry has the same key.
 func (h *ExpiringHash) findIndexed(p *path, k uint64, short, field []byte) {
 	if h.find(p, k, short) {
 		if b, next := h.at(p[0].block), p[0].i+1; next < count(b) && key(b, h.width, next) != k {
@@ -247,7 +251,7 @@ func (h *ExpiringHash) findIndexed(p *path, k uint64, short, field []byte) {
 	}
 }
 
-// eachIndexed calls f for each field that has the deadline and the hash of an entry of the index, until f returns false.
+// eachIndexed calls f for each field whose deadline and hash match an index entry, until f returns false.
 func (h *ExpiringHash) eachIndexed(k uint64, name []byte, f func(p *path, field []byte) bool) {
 	hash := indexHash(k, name)
 	var p path
@@ -258,8 +262,8 @@ func (h *ExpiringHash) eachIndexed(k uint64, name []byte, f func(p *path, field 
 	}
 }
 
-// FirstExpired appends the field with the earliest deadline to dst, if this is not later than now. Among equal deadlines the order of the
-// fields decides, so the result depends on the content alone.
+// FirstExpired appends the field with the earliest deadline to dst, if that field has expired by now. Ties are broken
+// by field order, so the result depends only on the hash's contents.
 func (h *ExpiringHash) FirstExpired(dst []byte, now int64) (_ []byte, ok bool) {
 	var p path
 	if h.find(&p, indexStart, nil); !h.next(&p) {
@@ -275,10 +279,10 @@ func (h *ExpiringHash) FirstExpired(dst []byte, now int64) (_ []byte, ok bool) {
 	return dst, ok
 }
 
-// lookupCost is the number of fields that Each visits while one is looked up.
+// lookupCost is how many fields Each can visit in the time of one lookup.
 const lookupCost = 32
 
-// ExpiredRanks returns the ranks of the fields whose deadline is not later than now, in ascending order.
+// ExpiredRanks returns the ranks of the fields that have expired by now, in ascending order.
 func (h *ExpiringHash) ExpiredRanks(now int64) (ranks []int) {
 	living, expired := h.Count(now)
 	if expired*lookupCost > living {
@@ -303,12 +307,13 @@ func (h *ExpiringHash) ExpiredRanks(now int64) (ranks []int) {
 	return slices.Compact(ranks)
 }
 
-// Each calls f for n fields from a rank on, until f returns false. The range must be within Fields. f must not change the hash.
+// Each calls f for n fields starting at rank, until f returns false. The range must be within Fields. f must not change
+// the hash.
 func (h *ExpiringHash) Each(rank, n int, f func(field, value []byte, deadline int64) bool) {
 	h.each(rank, n, false, func(_ uint64, e []byte) bool { return f(fieldOf(e)) })
 }
 
-// Scan is [Hash.Scan] of a large hash.
+// Scan works like [Hash.Scan] on a large hash.
 func (h *ExpiringHash) Scan(cursor uint64, n int, f func(field, value []byte, deadline int64)) (next uint64) {
 	rank, last := 0, uint64(0)
 	if cursor > 0 {

@@ -1,15 +1,16 @@
 package types
 
-// When a leaf of a list is compressed, it gets two Bloom filters of its entries. A search decodes the leaf only if both
-// admit the entry. They lie in bytes that would otherwise be unused, so they need no memory:
+// When a list's leaf is compressed, it gets two Bloom filters of its entries. A search only decodes the leaf if the
+// entry passes both. They are stored in bytes that would otherwise be unused, so they cost no memory:
 //
-//   - One is the key of the leaf in its parent, since lists have no keys. Zero admits all entries. The key outlasts the
-//     compression, so dropFilter must go with each new entry.
-//   - The other fills the leaf's cell behind the compressed bytes, and ends with that cell.
+//   - The first is the leaf's key in its parent, since lists don't need keys. Zero lets every entry pass. The key
+//     survives decompression, so dropFilter must be called for each new entry.
+//   - The second fills the rest of the leaf's cell after the compressed bytes, and is freed with that cell.
 //
-// The first alone admits 1 % of the leaves with three jobs, and 32 % of those with 27 UUIDs. Snapshots have neither.
+// The first filter alone has a false positive rate of 1% for leaves with three jobs, and 32% for leaves with 27 UUIDs.
+// Snapshots include neither filter.
 
-// probe has two positions for each filter, as fractions of its size.
+// probe holds two bit positions for each filter, as fractions of the filter's size.
 type probe struct{ inKey, inCell [2]uint16 }
 
 func (s *Store) probeOf(e []byte) probe {
@@ -20,14 +21,14 @@ func (s *Store) probeOf(e []byte) probe {
 
 func (q probe) keyBits() uint64 { return 1<<(q.inKey[0]>>10) | 1<<(q.inKey[1]>>10) }
 
-// bitOf returns the byte and the mask for a position in a filter that is not empty.
+// bitOf returns the byte and the mask for a position in a non-empty filter.
 func bitOf(filter []byte, position uint16) (b *byte, mask byte) {
 	bit := uint(position) * uint(8*len(filter)) >> 16
 	return &filter[bit/8], 1 << (bit % 8)
 }
 
-// BuildFilters must follow the compression of a leaf of a list. b has its raw bytes, and filter has the zeros that
-// partialCompressor.Filter returns for it.
+// BuildFilters must be called after compressing a list's leaf. b holds the leaf's raw bytes, and filter is the zeroed
+// slice that partialCompressor.Filter returns for it.
 func (s *Store) BuildFilters(l Leaf, b, filter []byte) {
 	key, at := uint64(0), offset(b, 0, 0)
 	for _, short := range b[headBytes:at] {
@@ -43,20 +44,20 @@ func (s *Store) BuildFilters(l Leaf, b, filter []byte) {
 			*bits |= mask
 		}
 	}
-	if l.parent != 0 { // views and drafts that share the parent also share the leaf: see dropFilter
+	if l.parent != 0 { // views and drafts that share the parent also share the leaf; see dropFilter
 		setKey(l.Memory.At(l.parent), l.place, key)
 	}
 }
 
-// dropFilter goes with a new entry in the leaf on a path. It edits the parent even if that has no filter yet, so that a
-// view with the old leaf does not see a later one.
+// dropFilter must be called when an entry is added to the leaf on a path. It edits the parent even if there is no
+// filter yet, so that a view of the old leaf never sees a filter that is built later.
 func (t *Container) dropFilter(p *path) {
 	if t.width == 0 && t.height > 0 {
 		setKey(t.edit(p[1].block), p[1].i, 0)
 	}
 }
 
-// admits reports whether a leaf may have the entry of a probe.
+// admits reports whether a leaf may contain the probe's entry.
 func (l *List) admits(leaf item, q probe) bool {
 	if leaf.key != 0 && q.keyBits()&^leaf.key != 0 {
 		return false

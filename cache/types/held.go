@@ -1,13 +1,13 @@
 package types
 
-// Hold makes the old blocks of a container count in [Store.Held], until t is released. t is a new view of a large
-// container. Views share these blocks, so those of its other views count meanwhile, too.
+// Hold makes a container's old blocks count toward [Store.Held] until t is released. t must be a new view of a large
+// container. Views share old blocks, so the blocks of the container's other views count during that time too.
 func (t *Container) Hold() {
 	t.view.holds = true
 	t.view.history.addHolders(t.s, 1)
 }
 
-// Held returns the bytes of the blocks that belong to no container any more, and have stayed for views with
+// Held returns the size of the blocks that no longer belong to any container, but were kept for views with
 // [Container.Hold]. They count until [Store.Free] frees them.
 func (s *Store) Held() int { return s.held }
 
@@ -17,7 +17,7 @@ func (h *history) addHolders(s *Store, n int) {
 	s.held += h.held()
 }
 
-// held returns the container's part of Store.held.
+// held returns the container's share of Store.held.
 func (h *history) held() (bytes int) {
 	if h.holders == 0 {
 		return 0
@@ -28,7 +28,7 @@ func (h *history) held() (bytes int) {
 	return bytes
 }
 
-// save notes that old has the view's content of a block.
+// save records that block old holds the view's version of block.
 func (v *view) save(s *Store, block, old uint32) {
 	bytes := s.sizeOf(v.annex, old)
 	v.saved[block] = old
@@ -38,7 +38,7 @@ func (v *view) save(s *Store, block, old uint32) {
 	}
 }
 
-// sizeOf returns the bytes of a block in view.saved, which may be 0.
+// sizeOf returns the size of a block from view.saved. The block number may be 0.
 func (s *Store) sizeOf(annex, block uint32) int {
 	if block == 0 {
 		return 0

@@ -2,10 +2,12 @@ package types
 
 import "encoding/binary"
 
-// The outline of a leaf of a large hash is that leaf without its last value. A long value has a leaf to itself, so
-// finding and listing fields decodes no long value. An outline is the start of its leaf, and needs no memory.
+// The outline of a large hash's leaf is the leaf without its last value. A large value always has a leaf to itself, so
+// finding and listing fields never has to decode one. An outline is simply a prefix of its leaf, so it needs no extra
+// memory.
 
-// outline returns the outline of a compressed leaf, or else the whole leaf. It is valid as a result of decodePrefix.
+// outline returns the outline of a compressed leaf, or the whole leaf if it is not compressed. The result is valid for
+// as long as decodePrefix's.
 func (t *Container) outline(block uint32) []byte {
 	size := t.compressedLength(block)
 	if size == 0 {
@@ -26,8 +28,8 @@ func (t *Container) outline(block uint32) []byte {
 	return b[:end]
 }
 
-// outlineLength returns the length of the outline of a leaf that begins with b. If b is too short to tell, it returns a
-// length that tells more.
+// outlineLength returns the length of the outline of the leaf that starts with b. If b is too short to tell, it returns
+// how many bytes it needs to get further.
 func outlineLength(b []byte) int {
 	if len(b) < headBytes {
 		return headBytes
@@ -53,8 +55,8 @@ func outlineLength(b []byte) int {
 	return at + head + int(name)
 }
 
-// names returns a leaf of which the caller compares only keys and names. A short leaf is decoded as a whole, because
-// the command usually goes on to one of its values.
+// names returns a leaf for a caller that only compares keys and names. A short leaf is decoded in full, because the
+// command usually reads one of its values next.
 func (t *Container) names(block uint32) []byte {
 	if t.pairs && t.compressedLength(block) > t.s.leaf {
 		return t.outline(block)
@@ -62,11 +64,11 @@ func (t *Container) names(block uint32) []byte {
 	return t.at(block)
 }
 
-// SkipValues lets Each and Scan pass empty values where that saves decoding. A field is then valid only during its
-// visit, which must not use a container.
+// SkipValues lets Each and Scan pass empty values where that avoids decoding. A field is then only valid during its
+// callback, which must not use any container.
 func (h *Hash) SkipValues() { h.skipsValues = true }
 
-// visited returns a leaf for eachFrom.
+// visited returns the leaf that eachFrom iterates over, which is only the outline after SkipValues.
 func (t *Container) visited(block uint32) []byte {
 	if t.skipsValues {
 		return t.outline(block)
@@ -74,7 +76,7 @@ func (t *Container) visited(block uint32) []byte {
 	return t.at(block)
 }
 
-// ValueLength returns the length of the value of a field, without decoding a long one.
+// ValueLength returns the length of a field's value, without decoding it if it is large.
 func (h *Hash) ValueLength(field []byte) (length int, ok bool) {
 	var p path
 	if !h.locate(&p, field) {

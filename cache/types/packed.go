@@ -7,26 +7,26 @@ import (
 	"strconv"
 )
 
-// A small hash stores the fields and values that are integers as numbers: in as few bytes as their two's complement
-// needs, the lowest first. Its entries are packed:
+// A small hash stores integer fields and values in binary: as little-endian two's complement, in as few bytes as
+// possible. Its entries are packed in one of two ways:
 //
 //	| numberField, numberValue, length of the field | field | value |
 //	| numberValue, longField                        | pair          |
 //
-// Commands can observe when a hash becomes large, because its order changes. So that replicas of all releases agree,
-// the size that the entries would have as pairs decides. Container.saved is the difference. Unless it is 0, it follows
-// the leaf in two bytes.
+// Commands can observe when a hash becomes large, because its order changes. So that replicas on all releases agree on
+// when that happens, it depends on the size that the entries would have as unpacked pairs. Container.saved is the
+// difference between the two sizes. Unless it is 0, it is stored in two bytes after the leaf.
 const (
 	numberField = 0x80
 	numberValue = 0x40
 	longField   = 0x3f
 )
 
-// digits has room for the text of two integers.
+// digits is a buffer for formatting two integers.
 type digits [2][20]byte
 
-// ReuseDigits saves an allocation for each integer that is read from a small hash. Such a field or value is then valid
-// only until the next one is read from any hash of the store.
+// ReuseDigits avoids an allocation for each integer read from a small hash. Such a field or value is then only valid
+// until the next one is read from any hash in the store.
 func (s *Store) ReuseDigits() { s.digits = new(digits) }
 
 // packedEntry returns the packed entry for a field and a value. It is valid until the next call.
@@ -71,7 +71,7 @@ func packedParts(e []byte) (field, value []byte) {
 	return pair(e[1:])
 }
 
-// hasField reports whether a packed entry is that of a field.
+// hasField reports whether packed entry e belongs to field.
 func hasField(e, field []byte) bool {
 	stored, _ := packedParts(e)
 	if e[0]&numberField == 0 {
@@ -81,8 +81,7 @@ func hasField(e, field []byte) bool {
 	return ok && n == readNumber(stored)
 }
 
-// unpack returns the field and the value of a packed entry. Those that are integers lie in d, or if d is nil, in
-// new memory.
+// unpack returns a packed entry's field and value. Integers are formatted into d, or into new memory if d is nil.
 func (d *digits) unpack(e []byte) (field, value []byte) {
 	if n := int(e[0]) + 1; n <= longField {
 		return e[1:n:n], e[n:]
@@ -107,7 +106,7 @@ func pairCost(field, value []byte) int {
 	return cost(1, varint+len(field)+len(value))
 }
 
-// savedBy returns the part of Container.saved that is due to a packed entry.
+// savedBy returns a packed entry's contribution to Container.saved.
 func savedBy(e []byte) int16 {
 	if e[0] < longField {
 		return 0

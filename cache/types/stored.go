@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 )
 
-// Snapshots hold small hashes, and the leaves of lists and hashes, as memory does. All other code trusts such bytes, so
-// the functions here check them first.
+// Snapshots store small hashes, and the leaves of lists and hashes, in their in-memory format. All other code trusts
+// that format, so the functions in this file validate the bytes first.
 
-// checkLeaf reports whether b is exactly a leaf with at least one entry, and whether valid accepts all entries.
+// checkLeaf reports whether b is exactly one leaf with at least one entry, and valid accepts all of its entries.
 func checkLeaf(b []byte, width int, valid func(i int, e []byte) bool) bool {
 	if len(b) < headBytes || used(b) != len(b) {
 		return false
@@ -53,7 +53,7 @@ func isPackedEntry(e []byte) bool {
 	return (e[0]&numberField == 0 || isNumber(field)) && (e[0]&numberValue == 0 || isNumber(value))
 }
 
-// CheckSmallHash reports whether some bytes are the value of a small hash, and returns the number of its fields.
+// CheckSmallHash reports whether value is a valid small hash, and returns its number of fields.
 func (s *Store) CheckSmallHash(value []byte) (fields int, ok bool) {
 	if len(value) < headBytes || len(value) > int(hashForm.most) || count(value) > s.fields {
 		return 0, false
@@ -62,7 +62,7 @@ func (s *Store) CheckSmallHash(value []byte) (fields int, ok bool) {
 	if end := len(value) - 2; used(value) == end {
 		leaf, saved = value[:end], int16(binary.LittleEndian.Uint16(value[end:]))
 	}
-	var seen [256]bool // by tag
+	var seen [256]bool // indexed by tag
 	ok = checkLeaf(leaf, 1, func(i int, e []byte) bool {
 		if !isPackedEntry(e) {
 			return false
@@ -80,7 +80,7 @@ func (s *Store) CheckSmallHash(value []byte) (fields int, ok bool) {
 	return count(value), ok && saved == 0
 }
 
-// hasFieldBefore reports whether a small hash has the field of entry i earlier, too. It reads no later entry.
+// hasFieldBefore reports whether field occurs before entry i in a small hash. It reads no later entries.
 func hasFieldBefore(leaf []byte, i int, field []byte) bool {
 	tags, lengths := leaf[headBytes:], leaf[headBytes+count(leaf):]
 	for j, tag := range tags[:i] {
@@ -94,13 +94,13 @@ func hasFieldBefore(leaf []byte, i int, field []byte) bool {
 	return false
 }
 
-// AppendLeaf adds a copy of the Leaf.Bytes of another list behind all elements. It returns false for other bytes. The
-// list must be empty or large.
+// AppendLeaf appends a copy of another list's Leaf.Bytes after the last element. It returns false if b is not a valid
+// leaf. The list must be empty or large.
 func (l *List) AppendLeaf(b []byte) (Leaf, bool) {
 	valid := checkLeaf(b, 0, func(_ int, e []byte) bool {
 		const longestNumber = len("-9223372036854775808")
 		isText := len(e) > longestNumber && e[0] < packedMark
-		return isText || bytes.Equal(e, l.entry(unpack(&l.s.number, e))) // Search needs the only form of an element
+		return isText || bytes.Equal(e, l.entry(unpack(&l.s.number, e))) // Search needs the canonical encoding
 	})
 	if !valid {
 		return Leaf{}, false
@@ -109,7 +109,8 @@ func (l *List) AppendLeaf(b []byte) (Leaf, bool) {
 	return l.appendLeaf(b), true
 }
 
-// AppendLeaf is List.AppendLeaf for a hash. The fields must follow all others in its order. It calls visit for each.
+// AppendLeaf is like List.AppendLeaf, but for a hash. The fields must sort after all existing ones. It calls visit for
+// each field.
 func (h *Hash) AppendLeaf(b []byte, visit func(field, value []byte)) (Leaf, bool) {
 	var lastKey uint64
 	var lastField []byte

@@ -1,7 +1,8 @@
 package types
 
-// Visiting reports whether a function such as [List.Each] or [Union] is passing an element of the store to its caller.
-// Both then refer to the memory of a block. So no block may move meanwhile, and Store.Pause must return at once.
+// Visiting reports whether a function such as [List.Each] or [Union] is currently passing one of the store's elements
+// to a callback. Both the function and the callback then point into a block's memory, so no block may move, and
+// Store.Pause must return immediately.
 func (s *Store) Visiting() bool { return s.visits > 0 }
 
 // visit passes one element to f.
