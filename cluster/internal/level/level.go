@@ -211,7 +211,7 @@ const (
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are split across the shards
 
-	// Pasts makes the messages of writes list their causal dependencies. Nodes wait for their replicas to deliver those
+	// Pasts makes the messages of writes list their causal dependencies. Nodes wait for their replicas to deliver them.
 	Pasts = 11
 
 	// HomeEvents don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's
