@@ -2,15 +2,15 @@ package geo
 
 import "math"
 
-// Polygon is an area whose edges are straight on a map of longitudes and latitudes, as in Valkey. So no edge crosses the 180th meridian. A
-// place is inside if a ray from it crosses an odd number of edges.
+// Polygon is an area whose edges are straight lines on a longitude-latitude map, as in Valkey, so no edge crosses the
+// 180th meridian. A place is inside if a ray from it crosses an odd number of edges.
 type Polygon struct {
 	vertices []Place
-	from, to Place // the corners of the rectangle around it
+	from, to Place // corners of the bounding box
 }
 
-// NewPolygon returns the shape for three or more valid places, and keeps the slice. The centre of the shape is their mean on the
-// sphere.
+// NewPolygon returns the shape for three or more valid places. It retains the slice. The shape's center is the mean of
+// the vertices on the sphere.
 func NewPolygon(vertices []Place) Shape {
 	p := &Polygon{vertices: vertices, from: vertices[0], to: vertices[0]}
 	var x, y, z float64
@@ -30,7 +30,7 @@ func (p *Polygon) Vertices() int { return len(p.vertices) }
 
 func norm(x, y float64) float64 { return math.Sqrt(float64(x*x) + float64(y*y)) }
 
-// direction returns the angle of a vector, from -pi to pi. It is 0 for the vector without a length.
+// direction returns a vector's angle, from -pi to pi. It returns 0 for the zero vector.
 func direction(x, y float64) float64 {
 	length, angle := norm(x, y), 0.
 	switch {
@@ -46,7 +46,7 @@ func direction(x, y float64) float64 {
 	return math.Copysign(angle, y)
 }
 
-// has reports whether a place is inside.
+// has reports whether a place is inside the polygon.
 func (p *Polygon) has(at Place) (inside bool) {
 	if at.Longitude < p.from.Longitude || at.Longitude > p.to.Longitude || at.Latitude < p.from.Latitude || at.Latitude > p.to.Latitude {
 		return false
@@ -62,9 +62,9 @@ func (p *Polygon) has(at Place) (inside bool) {
 	return inside
 }
 
-// areas appends the ranges of the smallest cells of which three by three cover the polygon.
+// areas appends the ranges of the smallest geohash cells that cover the polygon with a grid of at most 3x3.
 func (p *Polygon) areas(list []Range) []Range {
-	const last = 1<<most - 1 // a place at the end of the world is in the cell behind it
+	const last = 1<<most - 1 // a place on the far edge of the map lands one cell past the last
 	from, to := p.from.cell(most, MaxLatitude).bits, p.to.cell(most, MaxLatitude).bits
 	west, south := min(gather(from>>1), last), min(gather(from), last)
 	east, north := min(gather(to>>1), last), min(gather(to), last)
