@@ -5,13 +5,14 @@ import (
 	"math/rand/v2"
 )
 
-// Records makes values like those of one table of an application: equal field names, words that recur, and numbers.
+// Records generates values that resemble the rows of one application table, with fixed field names, recurring words and
+// numbers.
 type Records struct {
 	format        uint64
 	fields, words []string
 }
 
-// NewRecords returns the records of a format. Different formats share nothing but their punctuation.
+// NewRecords returns a generator for the given format. Different formats share nothing but their punctuation.
 func NewRecords(format uint64) *Records {
 	r, random := &Records{format: format}, rand.New(rand.NewPCG(format, 1))
 	word := func(letters int) string {
@@ -30,7 +31,8 @@ func NewRecords(format uint64) *Records {
 	return r
 }
 
-// JSON returns the record with a number as an object with so many fields, of about 25 bytes each.
+// JSON returns the record with the given number as a JSON object with the given number of fields, each about 25 bytes
+// long.
 func (r *Records) JSON(number, fields int) string {
 	random := rand.New(rand.NewPCG(r.format, uint64(number)))
 	b := fmt.Appendf(nil, `{"id":%d`, number)

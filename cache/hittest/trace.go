@@ -10,12 +10,13 @@ import (
 	"strings"
 )
 
-// keyLengths has the binary formats of Caffeine's simulator, by the extension of the file. They have only keys.
+// keyLengths gives the key length for each binary format of Caffeine's simulator, by file extension. These formats
+// contain only keys.
 var keyLengths = map[string]int{".trace": 4, ".long": 8}
 
-// ReadTrace reads up to so many requests from a file. Its name gives the format: see keyLengths. Any other file is a
-// text with one line for each request, which is "key", "key bytes" or "time key bytes". The first request for a key
-// decides its size, which is 1 if the file has none.
+// ReadTrace reads up to maxRequests requests from a file, whose name determines the format (see keyLengths). Any other
+// file is text with one request per line, in the form "key", "key bytes" or "time key bytes". The first request for a
+// key determines its size, which defaults to 1.
 func ReadTrace(name string, file io.Reader, most int) (Workload, error) {
 	w, numbers := Workload{Name: name}, map[string]int{}
 	requests, parse := bufio.NewScanner(file), parseLine
@@ -45,7 +46,7 @@ func ReadTrace(name string, file io.Reader, most int) (Workload, error) {
 	return w, nil
 }
 
-// parseLine returns the key of a request and its size. The key of an empty line is "".
+// parseLine returns a request's key and size. The key is "" for an empty line.
 func parseLine(line string) (key string, size int, err error) {
 	words := strings.Fields(strings.TrimPrefix(line, "\ufeff"))
 	if len(words) < 2 {

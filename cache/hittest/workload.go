@@ -7,14 +7,14 @@ import (
 	"slices"
 )
 
-// Workload is a series of reads.
+// Workload is a sequence of reads.
 type Workload struct {
 	Name  string
-	Keys  []int // of the reads; each is an index of Sizes
-	Sizes []int // of the values, in bytes
+	Keys  []int // the key for each read, as an index into Sizes
+	Sizes []int // the size of each key's value, in bytes
 }
 
-// Seeded returns workloads of so many reads, for a cache with room for so many values of the mean size.
+// Seeded returns workloads with the given number of reads, for a cache that can hold room values of size meanBytes.
 func Seeded(seed uint64, reads, room, meanBytes int) (all []Workload) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	popular, fresh := zipf(r, 10*room), 10*room
@@ -31,14 +31,14 @@ func Seeded(seed uint64, reads, room, meanBytes int) (all []Workload) {
 		all = append(all, w)
 	}
 	add("zipf", func(int) int { return popular() })
-	add("scans", func(i int) int { // in a third of the time, a crawler reads keys that nobody reads again
+	add("scans", func(i int) int { // a third of the time, a crawler reads keys that are never read again
 		if i/(2*room)%3 == 2 {
 			return once()
 		}
 		return popular()
 	})
 	add("loop", func(i int) int { return i % (room * 3 / 2) })
-	add("shifts", func(i int) int { // other keys become popular four times
+	add("shifts", func(i int) int { // the set of popular keys changes four times
 		return (popular() + i/(reads/5)*2*room) % (10 * room)
 	})
 	add("recent", func(i int) int { // new keys are popular for a short time, which suits LRU
@@ -49,7 +49,8 @@ func Seeded(seed uint64, reads, room, meanBytes int) (all []Workload) {
 	return append(all, sizes)
 }
 
-// zipf returns a function that draws one of n keys by Zipf's law with the exponent 0.8, which is usual for web traffic.
+// zipf returns a function that draws one of n keys from a Zipf distribution with exponent 0.8, which is typical of web
+// traffic.
 func zipf(r *rand.Rand, n int) (draw func() int) {
 	sums, sum := make([]float64, n), 0.0
 	for i := range sums {
@@ -62,8 +63,8 @@ func zipf(r *rand.Rand, n int) (draw func() int) {
 	}
 }
 
-// WithMadeUpSizes returns the workload with sizes that do not depend on the popularity. They follow a log-normal
-// distribution with sigma 1.3, up to 100 times the median.
+// WithMadeUpSizes returns the workload with sizes that are independent of popularity. They follow a log-normal
+// distribution with sigma 1.3, capped at 100 times the median.
 func (w Workload) WithMadeUpSizes(seed uint64, meanBytes int) Workload {
 	const sigma = 1.3
 	r, median := rand.New(rand.NewPCG(seed, 1)), float64(meanBytes)/math.Exp(sigma*sigma/2)
@@ -74,7 +75,7 @@ func (w Workload) WithMadeUpSizes(seed uint64, meanBytes int) Workload {
 	return w
 }
 
-// Bytes returns the size of all values.
+// Bytes returns the total size of all values.
 func (w Workload) Bytes() (n int) {
 	for _, size := range w.Sizes {
 		n += size
@@ -82,10 +83,10 @@ func (w Workload) Bytes() (n int) {
 	return n
 }
 
-// keyBytes is the memory that LRUMisses counts for a key beside its value.
+// keyBytes is the per-key overhead that LRUMisses adds to each value.
 const keyBytes = 60
 
-// LRUMisses returns the number of misses of an exact LRU with so many bytes.
+// LRUMisses returns the number of misses in an exact LRU cache of the given size.
 func (w Workload) LRUMisses(bytes int) (misses int) {
 	var order list.List
 	cached := make([]*list.Element, len(w.Sizes))
@@ -104,7 +105,8 @@ func (w Workload) LRUMisses(bytes int) (misses int) {
 	return misses
 }
 
-// Worth returns the memory that an exact LRU needs for so few misses, as a multiple of some bytes, from 1/8 to 8.
+// Worth returns how much memory an exact LRU cache needs to get down to the given number of misses, as a multiple of
+// bytes between 1/8 and 8.
 func (w Workload) Worth(misses, bytes int) float64 {
 	low, high := 1.0/8, 8.0
 	for range 10 {
@@ -117,7 +119,7 @@ func (w Workload) Worth(misses, bytes int) float64 {
 	return math.Sqrt(low * high)
 }
 
-// ScaledTo returns the workload with sizes that add up to about so many bytes, but of which none exceeds largest.
+// ScaledTo returns the workload with its sizes scaled to total about bytes, and each capped at largest.
 func (w Workload) ScaledTo(bytes, largest int) Workload {
 	factor := float64(bytes) / float64(w.Bytes())
 	w.Sizes = slices.Clone(w.Sizes)
