@@ -2,12 +2,13 @@ package dictcodec
 
 import "encoding/binary"
 
-// Slack is the room that Decode needs behind a value.
+// Slack is the number of spare bytes that Decode needs after the end of a value.
 const Slack = shortMatch
 
-// step tells the decoder what a code means. copy_amd64.s depends on the order of its fields.
+// step is an entry in the decoding table, which tells the decoder what a code means. copy_amd64.s depends on the order
+// of its fields.
 type step struct {
-	bits   uint8 // of the code and the position or distance behind it, with the flag repeats
+	bits   uint8 // width of the code plus its position or distance field, ORed with the repeats flag
 	length uint8
 	offset uint16
 }
@@ -15,22 +16,23 @@ type step struct {
 const (
 	repeats = 1 << 7
 
-	// With these lengths, further bits have the true one.
+	// These step lengths mean that the real length follows in additional bits.
 	mediumLength = 254
 	longLength   = 255
 )
 
-// field returns the position or the distance in a word that begins with the code. The offset cancels the code, so the
-// decoder need not take the two apart.
+// field extracts the position or distance from a word that starts with the step's code. The offset cancels out the
+// code, so the decoder doesn't have to mask it off.
 func (s *step) field(word uint64) uint { return uint(uint16(word>>(-s.bits&63)) + s.offset) }
 
-// Decode returns the value at the start of a buffer that is Slack bytes longer. Any bytes may follow the compressed
-// value in src, and eight of them make Decode faster. ok is false if src cannot be a value of that length.
+// Decode decompresses src into the start of buffer, which must be exactly Slack bytes longer than the value. Any bytes
+// may follow the compressed data in src, and having eight of them makes Decode faster. ok is false if src can't be a
+// value of that length.
 func (d *Dictionary) Decode(buffer, src []byte) (value []byte, ok bool) {
 	return d.decode(buffer, src, len(src))
 }
 
-// decode is Decode for a compressed value that has at most so many of the bytes of src.
+// decode is like Decode, but fails if the compressed value takes more than maxLen bytes of src.
 func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool) {
 	end := uint(len(buffer) - Slack)
 	at, bit := copyShort(d, buffer, src, 0, 0)
@@ -46,7 +48,7 @@ func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool
 		case stop <= end && s.bits < repeats && field+length <= uint(len(d.text)):
 			at += uint(copy(buffer[at:stop], d.text[field:]))
 		case stop <= end && s.bits >= repeats && field-1 < at:
-			for from := at - field; at < stop; { // a repeat may need the bytes that it has just written
+			for from := at - field; at < stop; { // a repeat may overlap its own output
 				at += uint(copy(buffer[at:stop], buffer[from:at]))
 			}
 		default:
@@ -57,8 +59,8 @@ func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool
 	return buffer[:at:at], at == end && bit <= 8*uint(most)
 }
 
-// copyShortPortable decodes symbols until one is longer than Slack, or a buffer is near its end. It calls nothing, so
-// its variables stay in registers. The conversions to uint32 let the compiler prove the bounds.
+// copyShortPortable decodes symbols until it reaches one longer than Slack or gets near the end of a buffer. It makes
+// no calls, so its variables stay in registers. The uint32 conversions let the compiler eliminate bounds checks.
 func copyShortPortable(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit uint) {
 	for {
 		to := uint(uint32(at))
@@ -75,18 +77,18 @@ func copyShortPortable(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, 
 			return at, bit
 		}
 		in, out := (*[Slack]byte)(source[from:from+Slack]), (*[Slack]byte)(buffer[to:to+Slack])
-		low, high := [16]byte(in[:16]), [16]byte(in[16:]) // halves fit into registers
+		low, high := [16]byte(in[:16]), [16]byte(in[16:]) // each half fits in a register
 		*(*[16]byte)(out[:16]), *(*[16]byte)(out[16:]) = low, high
 		at, bit = to+length, bit+used
 	}
 }
 
-// wordAt is peek for a position with eight bytes.
+// wordAt is like peek, but requires eight bytes at the position.
 func wordAt(src []byte, bit uint) uint64 {
 	return binary.BigEndian.Uint64(src[bit>>3:bit>>3+8]) << (bit & 7)
 }
 
-// peek returns at least 57 bits from a position on. Zeros follow the end of src.
+// peek returns at least 57 bits starting at the given bit position, padding with zeros past the end of src.
 func peek(src []byte, bit uint) uint64 {
 	at := bit >> 3
 	if at+8 <= uint(len(src)) {

@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// Edited is a compressed value with a list of later changes. Any bytes may follow it. Numbers are little-endian:
+// Edited is a compressed value followed by a log of later edits. Any bytes may follow it. Numbers are little-endian:
 //
 //	edited   | raw length before the edits (3) | compressed bytes (3) | bytes of edits (2) | compressed | edit | ...
 //	edit     | position (3) | length (2) | bytes |
 //
-// Each edit overwrites bytes, and may lengthen the value. Zeros fill a gap before it.
+// Each edit overwrites bytes, and may lengthen the value. Any gap before an edit is filled with zeros.
 type Edited []byte
 
 const (
@@ -19,19 +19,19 @@ const (
 	editHeader   = 5
 )
 
-// Edit replaces the bytes of a value from a position on.
+// Edit overwrites a value's bytes starting at position At.
 type Edit struct {
 	At    int
 	Bytes []byte
 }
 
-// Size returns the room that the edit takes in an Edited.
+// Size returns the space that the edit takes up in an Edited.
 func (e Edit) Size() int { return editHeader + len(e.Bytes) }
 
-// End returns the position behind the edit.
+// End returns the position just past the edit.
 func (e Edit) End() int { return e.At + len(e.Bytes) }
 
-// Apply changes a part of a value that begins at a position.
+// Apply applies the edit to part, which holds the value's bytes starting at position at.
 func (e Edit) Apply(part []byte, at int) {
 	if e.At < at+len(part) && e.End() > at {
 		copy(part[max(e.At-at, 0):], e.Bytes[max(at-e.At, 0):])
@@ -52,7 +52,7 @@ func (b Edited) editBytes() int { return int(binary.LittleEndian.Uint16(b[6:])) 
 // Size returns the number of bytes in use.
 func (b Edited) Size() int { return editedHeader + uint24(b[3:]) + b.editBytes() }
 
-// Add adds an edit in the unused bytes, and reports whether it fits there.
+// Add appends e to the edit log using b's unused bytes, and reports whether it fit.
 func (b Edited) Add(e Edit) bool {
 	edits := b.editBytes() + e.Size()
 	if b.Size()+e.Size() > len(b) || edits > math.MaxUint16 {
@@ -64,21 +64,22 @@ func (b Edited) Add(e Edit) bool {
 	return true
 }
 
-// Value refers to the parts of a compressed value, which may have edits. They must have been checked.
+// Value refers to the components of a compressed value, which may have edits. The components must already have been
+// validated.
 type Value struct {
 	Dictionary *Dictionary
 	Compressed []byte // any bytes may follow if there are no edits
-	Length     int    // before the edits
+	Length     int    // raw length before the edits
 	Edits      []byte
 }
 
-// Value returns the parts of b.
+// Value splits b into its components.
 func (b Edited) Value(d *Dictionary) Value {
 	end := editedHeader + uint24(b[3:])
 	return Value{d, b[editedHeader:end], uint24(b), b[end:b.Size()]}
 }
 
-// With returns a copy of the value that has a further edit. It returns false if there are too many.
+// With returns a copy of the value with e added to its edit log. It returns false if the log would be too long.
 func (v *Value) With(e Edit) (_ Edited, ok bool) {
 	compressed := v.Compressed
 	if len(v.Edits) == 0 {
@@ -92,7 +93,7 @@ func (v *Value) With(e Edit) (_ Edited, ok bool) {
 	return b, b.Add(e)
 }
 
-// Unchanged returns the number of bytes before the first one that an edit has touched.
+// Unchanged returns the length of the prefix that no edit has touched.
 func (v *Value) Unchanged() int {
 	n := v.Length
 	for rest := v.Edits; len(rest) > 0; {
@@ -103,7 +104,7 @@ func (v *Value) Unchanged() int {
 	return n
 }
 
-// applyEdits completes a part of the value that begins at a position, and has the bytes from before the edits.
+// applyEdits applies all edits to part, which holds the value's original bytes starting at position at.
 func (v *Value) applyEdits(part []byte, at int) {
 	clear(part[min(max(v.Length-at, 0), len(part)):])
 	for rest := v.Edits; len(rest) > 0; {
@@ -113,14 +114,15 @@ func (v *Value) applyEdits(part []byte, at int) {
 	}
 }
 
-// Decode returns the value with a length that is at least v.Length. The buffer needs room for Slack further bytes.
+// Decode decodes the value and applies its edits. length is the edited length, which is at least v.Length. The buffer
+// must have room for Slack more bytes.
 func (v *Value) Decode(buffer []byte, length int) []byte {
 	v.Dictionary.Unpack(buffer[:0], v.Compressed, v.Length)
 	v.applyEdits(buffer[:length], 0)
 	return buffer[:length:length]
 }
 
-// WithEdits is a dictionary whose Unpack and Check take an Edited.
+// WithEdits wraps a dictionary so that Unpack and Check operate on an Edited.
 type WithEdits struct{ *Dictionary }
 
 // Unpack implements resp.Codec.
@@ -131,7 +133,7 @@ func (d WithEdits) Unpack(dst, packed []byte, length int) []byte {
 	return dst[:len(dst)+length]
 }
 
-// Check reports whether src begins with an Edited of a raw length, and returns its bytes.
+// Check reports whether src starts with a valid Edited of the given raw length, and returns that Edited.
 func (d WithEdits) Check(src []byte, rawLength int) (edited []byte, ok bool) {
 	b := Edited(src)
 	if len(b) < editedHeader || b.Size() > len(b) {
@@ -154,10 +156,10 @@ func (d WithEdits) Check(src []byte, rawLength int) (edited []byte, ok bool) {
 	return src[:b.Size()], ok && len(compressed) == len(v.Compressed)
 }
 
-// EncodeRest is Encode for a value whose first bytes are unchanged since an old one was compressed. It keeps their
-// symbols. The result has memory of its own.
+// EncodeRest is like Encode, for a value whose first unchanged bytes are the same as in old. It reuses the symbols for
+// those bytes. The result is newly allocated.
 func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, most int) (compressed []byte, ok bool) {
-	// The last symbols are written again, because a longer match may begin there.
+	// Re-encode the last few symbols, because a longer match may now start there.
 	d, kept := old.Dictionary, max(unchanged-shortMatch, 0)
 	c := d.seek(old.Compressed, cursor{}, max(kept-math.MaxUint16, 0))
 	for {
@@ -165,7 +167,7 @@ func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, most int) 
 		if next.at > kept {
 			break
 		}
-		e.recent[hash(load(value, c.at)<<32)>>(64-recentBits)] = uint16(c.at) // so the rest finds its repeats
+		e.recent[hash(load(value, c.at)<<32)>>(64-recentBits)] = uint16(c.at) // lets the rest find repeats here
 		c = next
 	}
 	w := bitWriter{bytes: int(c.bit / 8), held: c.bit % 8}

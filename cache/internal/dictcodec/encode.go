@@ -10,13 +10,14 @@ import (
 const (
 	recentBits = 12
 
-	// sliceBytes limits one call of a kernel, because the runtime cannot interrupt assembly.
+	// sliceBytes limits the input to one kernel call, because the runtime can't preempt assembly.
 	sliceBytes = 64 << 10
 
-	// keptBytes limits each buffer that an Encoder keeps. Longer values leave theirs to the garbage collector.
+	// keptBytes limits the size of each buffer that an Encoder retains. Buffers for longer values are left to the
+	// garbage collector.
 	keptBytes = 128 << 10
 
-	// pooledFrom takes the place of keptBytes for an Encoder with a Pool.
+	// An Encoder with a Pool borrows buffers of at least pooledFrom bytes instead of retaining them.
 	pooledFrom = 24 << 10
 )
 
@@ -26,22 +27,23 @@ type Pool interface {
 	Free(b []byte) (dropped int)
 }
 
-// Encoder compresses values. It belongs to one goroutine, and its zero value is ready.
+// Encoder compresses values. The zero value is ready to use. An Encoder is not safe for concurrent use.
 type Encoder struct {
-	// Pool has the buffers for long values, so that the Encoders of many cores need not keep their own. It may be nil.
+	// Pool supplies the buffers for long values, so that each core's Encoder doesn't have to keep its own. It may be
+	// nil.
 	Pool Pool
 
-	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so
-	// those of earlier values do no harm.
+	// recent holds positions in the value, indexed by the hash of the 4 bytes there. Every candidate is compared before
+	// it is used, so stale entries from earlier values are harmless.
 	recent [1 << recentBits]uint16
 
 	out, check []byte
-	counts     []int // by symbol; only Train sets it
+	counts     []int // how often each symbol was written; only set by Train
 }
 
-// Encode returns the compressed form of a value, which is valid until the next call. It returns false if that has more
-// than most bytes. A fault of the codec would corrupt data silently, so it also returns false unless it has decoded the
-// result to the same value.
+// Encode returns the compressed form of a value, which is valid until the next call. It returns false if the result
+// would be longer than maxLen. A bug in the codec would silently corrupt data, so Encode also decodes the result, and
+// returns false unless it matches the value.
 func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
 	if compressed, ok = e.encode(d, value, most); !ok {
 		return nil, false
@@ -57,12 +59,12 @@ func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
 	} else {
 		buffer = reuse(&e.check, n)
 	}
-	// With bytes behind the compressed ones, copyShort also takes the last symbols.
+	// Passing the bytes after the compressed data lets copyShort handle the last symbols too.
 	decoded, ok := d.decode(buffer, compressed[:cap(compressed)], len(compressed))
 	return ok && bytes.Equal(decoded, value)
 }
 
-// Job is a call of Encode that runs in slices. Value must not change meanwhile.
+// Job is an Encode call that runs in slices. Value must not change until the job is done.
 type Job struct {
 	Dictionary *Dictionary
 	Value      []byte
@@ -73,14 +75,15 @@ type Job struct {
 	at  int
 }
 
-// Continue compresses the next n bytes of a job. When the job is done, it returns the result, or nil if it has failed.
+// Continue compresses the next n bytes of a job. When the job is done, it returns the result, or nil if compression
+// failed.
 func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
 	switch {
 	case j.w.length() > j.Most:
 		return nil, true
 	case j.at < len(j.Value):
 		end := min(j.at+n, len(j.Value))
-		j.out = slices.Grow(j.out, 2*n+8) // no symbol has more than 12 bits for each of its bytes
+		j.out = slices.Grow(j.out, 2*n+8) // no symbol takes more than 12 bits per input byte
 		j.w, j.at = e.write(j.Dictionary, j.Value[:end], j.at, j.out[:cap(j.out)], j.w), end
 		j.out = j.out[:j.w.length()]
 		return nil, false
@@ -93,7 +96,7 @@ func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
 // borrows reports whether a buffer of n bytes comes from the Pool.
 func (e *Encoder) borrows(n int) bool { return n >= pooledFrom && e.Pool != nil }
 
-// reuse returns a buffer of n bytes.
+// reuse returns a buffer of n bytes, reusing *kept unless n exceeds keptBytes.
 func reuse(kept *[]byte, n int) []byte {
 	if n > keptBytes {
 		return make([]byte, n)
@@ -124,7 +127,7 @@ func (e *Encoder) encodeInto(out []byte, d *Dictionary, value []byte, most int) 
 	return out[:min(length, most)], length <= most
 }
 
-// write appends the symbols for a value from a position on. It stops when out has less than 8 bytes left.
+// write appends the symbols for value[at:]. It stops when out has fewer than 8 bytes left.
 func (e *Encoder) write(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
 	for ; at < len(value) && w.bytes+8 <= len(out); at += sliceBytes {
 		w = e.writeSlice(d, value[:min(at+sliceBytes, len(value))], at, out, w)
@@ -132,7 +135,7 @@ func (e *Encoder) write(d *Dictionary, value []byte, at int, out []byte, w bitWr
 	return w
 }
 
-// writePortable is write for one slice.
+// writePortable is the pure Go implementation of write for one slice.
 func (e *Encoder) writePortable(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
 	for m := e.find(d, value, at); at < len(value) && w.bytes+8 <= len(out); {
 		var t token
@@ -151,16 +154,16 @@ func (e *Encoder) writePortable(d *Dictionary, value []byte, at int, out []byte,
 	return w
 }
 
-// bitWriter is a position in a buffer. It is passed by value, so that it stays in registers.
+// bitWriter is a bit position in an output buffer. It is passed by value so that it stays in registers.
 type bitWriter struct {
-	bytes int    // that are complete
-	word  uint64 // has the bits of the next byte at its top
-	held  uint   // their number
+	bytes int    // number of complete bytes
+	word  uint64 // the bits of the incomplete byte, left-aligned
+	held  uint   // number of bits in word
 }
 
 func (w bitWriter) length() int { return w.bytes + int(w.held+7)/8 }
 
-// write appends up to 56 bits. out needs room for 8 further bytes.
+// write appends up to 56 bits. out must have room for 8 more bytes.
 func (w bitWriter) write(out []byte, value uint64, bits uint) bitWriter {
 	held := w.held + bits
 	word := w.word | value<<((64-held)&63)
@@ -168,14 +171,14 @@ func (w bitWriter) write(out []byte, value uint64, bits uint) bitWriter {
 	return bitWriter{w.bytes + int(held>>3), word << (held & 56), held & 7}
 }
 
-// token is a symbol with the fields that follow its code.
+// token is a symbol together with the fields that follow its code.
 type token struct {
 	symbol int
 	fields uint32
 	bits   uint8
 }
 
-// literal returns the token for the next one or two bytes that no match covers, and the position behind them.
+// literal returns the token for the next one or two unmatched bytes, and the position after them.
 func (d *Dictionary) literal(b []byte, at int) (token, int) {
 	if at+1 < len(b) {
 		if s, ok := d.symbolOf(pairOf(b[at : at+2])); ok {
@@ -199,7 +202,7 @@ func (d *Dictionary) tokenOf(m match) token {
 	}
 	first, width, more := byteSymbols+source*lengthSymbols, d.widths[source], uint32(m.length-shortestMatch)
 	switch {
-	case m.length <= shortMatch && (m.from >= 0 || m.length <= -m.from): // copyShort cannot repeat its own output
+	case m.length <= shortMatch && (m.from >= 0 || m.length <= -m.from): // copyShort can't do overlapping copies
 		return token{first + m.length - shortestMatch, field, width}
 	case more < 1<<mediumBits:
 		return token{first + lengthSymbols - 2, field<<mediumBits | more, width + mediumBits}
@@ -207,7 +210,7 @@ func (d *Dictionary) tokenOf(m match) token {
 	return token{first + lengthSymbols - 1, field<<longBits | more, width + longBits}
 }
 
-// match is a part of a value that can be copied.
+// match is a part of a value that can be copied from the text or from earlier in the value.
 type match struct {
 	at, length int
 	from       int // a position in the text, or a negative distance
@@ -215,9 +218,9 @@ type match struct {
 
 func (m match) mayBePhrase() bool { return m.from >= 0 && m.length <= longestPhrase }
 
-// find returns the first match from a position on, or else an empty one at the end of the value.
+// find returns the first match at or after start. If there is none, it returns an empty match at the end of the value.
 func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
-	// The steps grow while nothing matches, so that random bytes take little time.
+	// The stride grows while nothing matches, so that incompressible data is skipped quickly.
 	for at := start; at+8 <= len(value); at += 1 + (at-start)>>5 {
 		word, m := load(value, at), match{at: at}
 		h := hash(word << 32)
@@ -228,7 +231,7 @@ func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
 		distance := int(uint16(at) - *recent)
 		*recent = uint16(at)
 		if uint(distance-1) < uint(at) && uint32(load(value, at-distance)) == uint32(word) {
-			// A match in the text may be a phrase, which is cheaper. So a repeat has to be clearly longer.
+			// A match in the text may be a phrase, which is cheaper, so a repeat must be clearly longer to win.
 			if length := common(value[at:], value[at-distance:]); length > m.length+1 {
 				m.from, m.length = -distance, length
 			}
@@ -240,7 +243,8 @@ func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
 	return match{at: len(value)}
 }
 
-// longest improves a match in the text. A longer one must contain the 8 bytes that end with the first mismatch.
+// longest looks for a longer match in the text than the one at from. A longer match must contain the 8 bytes that end
+// at the first mismatch.
 func (d *Dictionary) longest(rest []byte, from int) (_, length int) {
 	for length = common(rest, d.searched[from:]); length < len(rest); {
 		skip := max(length-7, 0)
@@ -257,7 +261,7 @@ func (d *Dictionary) longest(rest []byte, from int) (_, length int) {
 	return from, length
 }
 
-// extendBack lets a match begin earlier, but not before start.
+// extendBack extends a match backward, but not past start.
 func (d *Dictionary) extendBack(m match, value []byte, start int) match {
 	for m.at > start && m.length < longestMatch {
 		switch before := value[m.at-1]; {
@@ -272,7 +276,7 @@ func (d *Dictionary) extendBack(m match, value []byte, start int) match {
 	return m
 }
 
-// common returns the number of equal bytes at the start of a and b, up to longestMatch.
+// common returns the length of the common prefix of a and b, up to longestMatch.
 func common(a, b []byte) (n int) {
 	most := min(len(a), len(b), longestMatch)
 	for ; n+8 <= most; n += 8 {

@@ -15,12 +15,12 @@ func copyShort(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit u
 	return copySSE2(d, buffer, src, at, bit)
 }
 
-// copySSE2 is copyShortPortable with half of its instructions, and without a branch on the kind of a symbol.
+// copySSE2 is equivalent to copyShortPortable, but has half the instructions and no branch on the kind of symbol.
 //
 //go:noescape
 func copySSE2(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit uint)
 
-// copyAVX2 is like copySSE2, but it also does the longer copies, except for repeats from less than Slack bytes before.
+// copyAVX2 is like copySSE2, but also handles longer copies, except for repeats at a distance below Slack.
 //
 //go:noescape
 func copyAVX2(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit uint)
@@ -33,15 +33,16 @@ func (e *Encoder) writeSlice(d *Dictionary, value []byte, at int, out []byte, w 
 	return w
 }
 
-// mayReadBehind reports whether Slack bytes behind a value are mapped: they are in its array, or in its last page.
+// mayReadBehind reports whether the Slack bytes after value are mapped, because they are within its capacity or in the
+// same page as its last byte.
 func mayReadBehind(value []byte) bool {
 	const page = 4096
 	last := uintptr(unsafe.Pointer(unsafe.SliceData(value))) + uintptr(len(value)) - 1
 	return cap(value)-len(value) >= Slack || last%page < page-Slack
 }
 
-// writeAVX2 is writePortable for at least one byte. It reads up to Slack bytes behind the value and behind the searched
-// text, which have no effect on the result.
+// writeAVX2 is equivalent to writePortable, and requires at least one byte of input. It reads up to Slack bytes past
+// the end of the value and of the searched text, but those bytes don't affect the result.
 //
 //go:noescape
 func writeAVX2(d *Dictionary, recent *[1 << recentBits]uint16, value []byte, at int, out []byte, w *bitWriter)

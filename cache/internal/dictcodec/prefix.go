@@ -2,8 +2,9 @@ package dictcodec
 
 import "slices"
 
-// DecodePrefix decodes only the start of a value, into the memory of buffer if that suffices. It asks need how many
-// bytes it should have, given those so far, until it has them. It may return more. Encode or Check has accepted src.
+// DecodePrefix decodes only the start of a value, reusing buffer if it is large enough. It repeatedly calls need with
+// the bytes decoded so far to learn how many are required, until it has that many. It may return more. src must have
+// been produced by Encode or validated by Check.
 func (d *Dictionary) DecodePrefix(buffer, src []byte, length int, need func(prefix []byte) int) []byte {
 	prefix, bit := buffer[:0], uint(0)
 	for {
@@ -22,7 +23,7 @@ func (d *Dictionary) DecodePrefix(buffer, src []byte, length int, need func(pref
 	}
 }
 
-// appendSymbol appends the bytes of the symbol at a position, and returns the position of the next one.
+// appendSymbol appends the bytes for the symbol at the given bit position, and returns the position of the next symbol.
 func (d *Dictionary) appendSymbol(prefix, src []byte, bit uint) ([]byte, uint) {
 	word := peek(src, bit)
 	s := &d.steps[word>>(64-codeBits)]

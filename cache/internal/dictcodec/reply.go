@@ -2,7 +2,8 @@ package dictcodec
 
 import "slices"
 
-// Pack implements resp.Codec. It uses a new Encoder, because the result of a used one depends on its earlier values.
+// Pack implements resp.Codec. It uses a fresh Encoder, because a reused one's output depends on the values that it
+// encoded before.
 func (d *Dictionary) Pack(value []byte) []byte {
 	if !Promising(value) {
 		return value
@@ -17,7 +18,7 @@ func (d *Dictionary) Pack(value []byte) []byte {
 	return value
 }
 
-// Unpack implements resp.Codec. Encode has verified the packed bytes.
+// Unpack implements resp.Codec. It relies on Encode having verified the packed bytes.
 func (d *Dictionary) Unpack(dst, packed []byte, length int) []byte {
 	dst = slices.Grow(dst, length+Slack)
 	end := len(dst) + length

@@ -2,35 +2,36 @@ package dictcodec
 
 import "slices"
 
-// A few bytes of a value can be read without decoding the rest. An Index leads to the symbols that produce them. Most
-// of these copy from the text of the dictionary, and a repeat is followed to its source in the same way.
+// A few bytes of a value can be read without decoding the rest. An Index locates the symbols that produce them. Most of
+// those symbols copy from the dictionary's text, and a repeat is resolved by seeking to its source in the same way.
 //
-// Blocks that are compressed one by one would be simpler, but they lose the repeats between them. With blocks of
-// 4 KB, long web pages take a third more memory.
+// Compressing independent blocks would be simpler, but would lose the repeats between blocks. With 4 KB blocks, long
+// web pages take a third more memory.
 
-// Index has an element for each IndexedBytes of a compressed value. It describes the first symbol there:
+// Index has one element for every IndexedBytes bytes of a compressed value. Each element locates the first symbol in
+// that range:
 //
 //	| position in the value (26) | bits before the symbol (6) |
 type Index []uint32
 
-// IndexedBytes is the number of compressed bytes for each element of an Index.
+// IndexedBytes is the number of compressed bytes per Index element.
 const IndexedBytes = 256
 
 const (
 	indexBits = 8 * IndexedBytes
 	skewBits  = 6
 
-	searchWork       = 16 // a search in the index takes as long as reading so many symbols
-	leastBitsPerByte = 24 // that Seek usually reads for a result
+	searchWork       = 16 // an index search takes as long as reading this many symbols
+	leastBitsPerByte = 24 // Seek usually reads at least this many bits per result byte
 )
 
 // cursor is the position of a symbol.
 type cursor struct {
-	at  int // in the value
+	at  int // position in the raw value
 	bit uint
 }
 
-// symbolAt returns the copy that a symbol stands for, and the position of the next one.
+// symbolAt returns the copy that the symbol at c describes, and the position of the next symbol.
 func (d *Dictionary) symbolAt(src []byte, c cursor) (match, cursor) {
 	word := peek(src, c.bit)
 	s := &d.steps[word>>(64-codeBits)]
@@ -42,7 +43,7 @@ func (d *Dictionary) symbolAt(src []byte, c cursor) (match, cursor) {
 	return m, cursor{c.at + length, c.bit + bits}
 }
 
-// extent returns the length and the bits of the symbol with which a word begins.
+// extent returns the decoded length and the encoded width of the symbol at the start of word.
 func (s *step) extent(word uint64) (length int, bits uint) {
 	length, bits = int(s.length), uint(s.bits&63)
 	if length < mediumLength {
@@ -52,7 +53,8 @@ func (s *step) extent(word uint64) (length int, bits uint) {
 	return shortestMatch + int(word<<bits>>(-width&63)), bits + width
 }
 
-// skip moves to the symbol that produces the byte at a position, or to the first one from a bit on if that is nearer.
+// skip advances c to the symbol that produces the byte at to.at, or to the first symbol at or after to.bit if that
+// comes sooner.
 func (d *Dictionary) skip(src []byte, c, to cursor) cursor {
 	for word := peek(src, c.bit); c.bit < to.bit; {
 		s := &d.steps[word>>(64-codeBits)] // see Check
@@ -71,12 +73,12 @@ func (d *Dictionary) skip(src []byte, c, to cursor) cursor {
 	return c
 }
 
-// seek moves to the symbol that produces the byte at a position.
+// seek advances c to the symbol that produces the byte at position at.
 func (d *Dictionary) seek(src []byte, c cursor, at int) cursor {
 	return d.skip(src, c, cursor{at, ^uint(0)})
 }
 
-// AppendIndex appends the index for the bytes before a position.
+// AppendIndex appends an index that covers the value's bytes before end.
 func (v *Value) AppendIndex(x Index, end int) Index {
 	var c cursor
 	for bit := uint(0); ; bit += indexBits {
@@ -88,15 +90,15 @@ func (v *Value) AppendIndex(x Index, end int) Index {
 	}
 }
 
-// before returns the last indexed symbol that does not begin behind a position.
+// before returns the last indexed symbol that starts at or before position at.
 func (x Index) before(at int) cursor {
 	i, _ := slices.BinarySearch(x, uint32(at+1)<<skewBits)
 	i--
 	return cursor{int(x[i] >> skewBits), uint(i)*indexBits + uint(x[i]&(1<<skewBits-1))}
 }
 
-// Seek fills a slice with the bytes from a position on. It returns false if they depend on so many repeats that Scan is
-// faster.
+// Seek fills to with the value's bytes starting at position at. It returns false if they depend on so many repeats that
+// Scan would be faster.
 func (v *Value) Seek(to []byte, at int, x Index) (ok bool) {
 	if end := min(at+len(to), v.Length); at < end {
 		s := seeker{v, x, int(x.before(end-1).bit)/2 + 2*indexBits}
@@ -108,8 +110,8 @@ func (v *Value) Seek(to []byte, at int, x Index) (ok bool) {
 	return true
 }
 
-// Scan takes over after Seek has failed. It decodes all symbols up to the last byte that it needs. The buffer must have
-// room for v.Length and Slack.
+// Scan is the fallback for when Seek fails. It decodes all symbols up to the last byte that it needs. The buffer must
+// have room for v.Length + Slack bytes.
 func (v *Value) Scan(to []byte, at int, x Index, buffer []byte) {
 	d, last := v.Dictionary, min(at+len(to), v.Length)-1
 	_, end := d.symbolAt(v.Compressed, d.seek(v.Compressed, x.before(last), last))
@@ -117,14 +119,14 @@ func (v *Value) Scan(to []byte, at int, x Index, buffer []byte) {
 	v.applyEdits(to, at)
 }
 
-// seeker reads parts of a value before its edits.
+// seeker reads parts of a value, ignoring its edits.
 type seeker struct {
 	*Value
 	index Index
-	bits  int // that it may still read; this also limits the depth of its recursion
+	bits  int // remaining budget of bits to read, which also limits the recursion depth
 }
 
-// read fills a slice from a position on, unless it runs out of bits.
+// read fills to with the bytes starting at position start. It returns false if it runs out of budget.
 func (s *seeker) read(to []byte, start int) (ok bool) {
 	first := s.index.before(start)
 	c := s.Dictionary.seek(s.Compressed, first, start)
@@ -150,7 +152,8 @@ func (s *seeker) read(to []byte, start int) (ok bool) {
 	return true
 }
 
-// readRepeat is read for a part of one repeat. If that overlaps itself, its bytes recur with its distance.
+// readRepeat reads part of a single repeat. If the repeat overlaps itself, its bytes recur with a period equal to its
+// distance.
 func (s *seeker) readRepeat(to []byte, m match, skipped int) (ok bool) {
 	distance, source := -m.from, m.at+m.from
 	phase := skipped % distance
@@ -162,7 +165,7 @@ func (s *seeker) readRepeat(to []byte, m match, skipped int) (ok bool) {
 	return true
 }
 
-// repeat fills a slice with copies of its first n bytes.
+// repeat fills b with copies of its first n bytes.
 func repeat(b []byte, n int) {
 	for n < len(b) {
 		n += copy(b[n:], b[:n])

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Append appends the dictionary in its stored form, from which Parse builds the tables again.
+// Append appends the serialized dictionary to b. Parse rebuilds the tables from this form.
 func (d *Dictionary) Append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(d.symbols)-firstPhrase))
 	for _, s := range d.symbols {
@@ -18,7 +18,7 @@ func (d *Dictionary) Append(b []byte) []byte {
 	return append(b, d.searched[byteSymbols:]...)
 }
 
-// Parse is the reverse of Append. The result does not refer to b.
+// Parse is the inverse of Append. The result does not alias b.
 func Parse(b []byte) (*Dictionary, error) {
 	if len(b) < 2 {
 		return nil, errors.New("a dictionary has no header")
@@ -66,16 +66,17 @@ func (d *Dictionary) canHave(p phrase) bool {
 	return p.length() >= shortestMatch && p.length() <= longestPhrase && p.position()+p.length() <= len(d.searched)
 }
 
-// Loaded reports whether the dictionary, which may be nil, is from Parse.
+// Loaded reports whether the dictionary came from Parse. d may be nil.
 func (d *Dictionary) Loaded() bool { return d != nil && d.loaded }
 
-// Check reports whether src begins with a compressed value of a raw length, and returns its bytes. Decode then always
-// succeeds with the same result. Decode itself is no such check: for speed, it accepts some repeats of bytes that it
-// has not written yet.
+// Check reports whether src starts with a valid compressed value of the given raw length, and returns that value's
+// bytes. If so, Decode will always succeed and give the same result. Decode is no substitute for Check, because for
+// speed it accepts some repeats of bytes that it has not written yet.
 func (d *Dictionary) Check(src []byte, rawLength int) (compressed []byte, ok bool) {
 	at, bit, textEnd := 0, uint(0), len(d.text)-Slack
 	for word := peek(src, 0); at < rawLength; {
-		// The rest of the last word has the next code, so the step and the new word need not wait for each other.
+		// The rest of the previous word contains the next code, so the table lookup and the load of the new word can
+		// overlap.
 		s := &d.steps[word>>(64-codeBits)]
 		if bit>>3+8 <= uint(len(src)) {
 			word = wordAt(src, bit)
@@ -93,7 +94,7 @@ func (d *Dictionary) Check(src []byte, rawLength int) (compressed []byte, ok boo
 			bit += width
 			nearest = 1 // only a longer copy may overlap itself
 		}
-		// A mask selects the margin, because the processor could not predict a branch on the kind of a symbol.
+		// Select the margin with a mask, because a branch on the kind of symbol would be unpredictable.
 		isRepeat := int(int8(s.bits) >> 7)
 		repeatMargin, textMargin := (at-field)|(field-nearest), textEnd-field-length
 		if repeatMargin&isRepeat|textMargin&^isRepeat < 0 {

@@ -7,28 +7,29 @@ import (
 	"slices"
 )
 
-// Train returns a dictionary for values like the samples. Its text has at most size bytes, for which the samples should
-// have 16 times as many. Train calls pause after about every 0.2 ms of work; it may be nil.
+// Train returns a dictionary for values like the samples. Its text is at most size bytes long, and the samples should
+// total 16 times that. Train calls pause, which may be nil, after about every 0.2 ms of work.
 func Train(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
 	forText, forCodes := divide(samples)
 	return t.complete(t.selectPieces(forText, min(size, MaxText-2*mostPhrases)-byteSymbols), forCodes)
 }
 
-// Shortened returns a dictionary with the first size bytes of the text, which are the most useful ones. It needs the
-// samples that Train has had.
+// Shortened returns a dictionary that uses only the first size bytes of d's text, which are the most useful. samples
+// must be the ones that were passed to Train.
 func (d *Dictionary) Shortened(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
 	_, forCodes := divide(samples)
 	return t.complete(d.searched[byteSymbols:min(size, len(d.searched))], forCodes)
 }
 
-// divide sets samples aside for the codes, because one that is in the text matches far better than later values will.
+// divide holds back a quarter of the samples for choosing the codes, because a sample that is in the text matches far
+// better than future values will.
 func divide(samples [][]byte) (forText, forCodes [][]byte) {
 	return samples[:len(samples)*3/4], samples[len(samples)*3/4:]
 }
 
-// complete returns the dictionary for the pieces of a text.
+// complete builds a dictionary whose text consists of pieces.
 func (t *trainer) complete(pieces []byte, forCodes [][]byte) *Dictionary {
 	d := newDictionary(pieces)
 	t.choosePhrases(d, forCodes)
@@ -44,7 +45,7 @@ func (t *trainer) complete(pieces []byte, forCodes [][]byte) *Dictionary {
 type trainer struct {
 	Encoder
 	pause func()
-	work  int // bytes since the last pause
+	work  int // bytes processed since the last pause
 }
 
 const pauseWork = 24 << 10
@@ -58,20 +59,20 @@ func (t *trainer) did(work int) {
 
 const (
 	pieceBytes = 256
-	gramBits   = 18 // of the hash by which 8 bytes of the samples are counted
+	gramBits   = 18 // width of the hash used to count 8-byte substrings
 )
 
-// grams rates each 8 bytes of the samples by the number of further samples that contain them.
+// grams scores each 8-byte substring (gram) of the samples by the number of other samples that contain it.
 type grams struct {
-	all    []byte   // the samples, and 8 bytes
-	worth  []uint16 // by slot
-	inside []uint16 // by slot: how often the piece that is being rated has the gram
+	all    []byte   // the concatenated samples, plus 8 bytes of padding
+	worth  []uint16 // each gram's score, by hash slot
+	inside []uint16 // each gram's occurrences in the piece being scored, by hash slot
 }
 
 func (g *grams) slot(at int) uint64 { return hash(load(g.all, at)) >> (64 - gramBits) }
 
 // selectPieces follows Liao, Petri, Moffat and Wirth, "Effective Construction of Relative Lempel-Ziv Dictionaries", WWW
-// 2016. It takes the best piece of each stretch of the samples, and the grams of that piece then count no more.
+//  2016. It takes the best piece from each stretch of the samples, and then zeroes the scores of that piece's grams.
 func (t *trainer) selectPieces(samples [][]byte, size int) (pieces []byte) {
 	g := t.countGrams(samples)
 	end := len(g.all) - 8
@@ -90,7 +91,7 @@ func (t *trainer) selectPieces(samples [][]byte, size int) (pieces []byte) {
 func (t *trainer) countGrams(samples [][]byte) *grams {
 	g := &grams{all: slices.Concat(append(slices.Clip(samples), make([]byte, 8))...)}
 	g.worth, g.inside = make([]uint16, 1<<gramBits), make([]uint16, 1<<gramBits)
-	lastIn, at := g.inside, 0 // the number of the last sample with the gram, from 1
+	lastIn, at := g.inside, 0 // the last sample that contained each gram, numbered from 1
 	for i, sample := range samples {
 		for range sample {
 			if slot := g.slot(at); lastIn[slot] != uint16(i+1) {
@@ -105,10 +106,10 @@ func (t *trainer) countGrams(samples [][]byte) *grams {
 	return g
 }
 
-// bestPiece returns the position of the piece in a stretch whose different grams are worth most.
+// bestPiece returns the position of the piece in a stretch whose distinct grams have the highest total score.
 func (g *grams) bestPiece(from, to int) (at int) {
 	best, sum := -1, 0
-	for i := from; i < to+pieceBytes; i++ { // it goes on until the piece is empty, so that inside is zero again
+	for i := from; i < to+pieceBytes; i++ { // slide until the window is empty, which resets inside to zero
 		if leaving := i - pieceBytes; leaving >= from {
 			slot := g.slot(leaving)
 			if g.inside[slot]--; g.inside[slot] == 0 {
@@ -129,14 +130,14 @@ func (g *grams) bestPiece(from, to int) (at int) {
 	return at
 }
 
-// A symbol of its own saves a match about three times as many bits as a pair.
+// Giving a match its own symbol saves about three times as many bits as doing so for a pair of bytes.
 const (
 	pairGain  = 1
 	matchGain = 3
 	leastGain = 2 * matchGain
 )
 
-// choosePhrases gives symbols to the most frequent matches and pairs of bytes.
+// choosePhrases assigns symbols to the most frequent matches and byte pairs.
 func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 	gains := map[phrase]int{}
 	for _, sample := range samples {
@@ -163,12 +164,13 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 	}
 }
 
-// codeLengths returns the bits for each symbol. A code takes a share of the decoder's table, which doubles with each
-// bit that it loses. All begin with one entry, and the one that gains most for its share doubles until none is free.
+// codeLengths returns the code length for each symbol. A code occupies a share of the decoding table, which doubles for
+// each bit that the code loses. Every code starts with one entry, and the code with the most gain per entry is doubled
+// until no entry is free.
 func (t *trainer) codeLengths() (lengths []uint8) {
-	// The 1 spreads the table evenly over symbols that no sample has.
+	// Adding 1 spreads the table evenly over the symbols that no sample contains.
 	gain := func(s int) uint64 { return 8*uint64(t.counts[s]) + 1 }
-	// A doubling halves the gain. So among the gains of one magnitude, the symbols always have the same order.
+	// Each doubling halves the gain per entry, so within each power of two the symbols always come in the same order.
 	digits := func(s int) uint64 { return gain(s) << bits.LeadingZeros64(gain(s)) }
 	order := make([]int, len(t.counts))
 	for s := range order {
@@ -189,7 +191,8 @@ func (t *trainer) codeLengths() (lengths []uint8) {
 	return lengths
 }
 
-// assignCodes completes the dictionary. The shortest codes come first, so that each share of the table is aligned.
+// assignCodes finishes the dictionary. It assigns the shortest codes first, so that each code's share of the table is
+// aligned.
 func (d *Dictionary) assignCodes(lengths []uint8) {
 	at := 0
 	for length := uint8(1); length <= codeBits; length++ {
@@ -204,7 +207,7 @@ func (d *Dictionary) assignCodes(lengths []uint8) {
 	d.text = append(d.text, make([]byte, Slack)...)
 }
 
-// addStep returns the step for a symbol. It appends the bytes of a pair to the text.
+// addStep returns the decoding step for a symbol. For a byte pair, it also appends the bytes to the text.
 func (d *Dictionary) addStep(number int) step {
 	s := d.symbols[number]
 	position, length, width, flag := s.phrase.position(), s.phrase.length(), uint8(0), uint8(0)
