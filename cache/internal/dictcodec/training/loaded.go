@@ -6,28 +6,29 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// A snapshot brings its values with their dictionaries. A family without a dictionary adopts that of most of its
-// values, and the others keep theirs. A survey during a load sees only some of the values, so it must not conclude
-// that a dictionary is rare, or that a family has outgrown it.
+// Values from a snapshot arrive with their own dictionaries. A family without a dictionary adopts the one that most of
+// its values use, and the other values keep theirs. A survey during a load sees only some of the values, so it must not
+// conclude that a dictionary is rarely used or that a family has outgrown it.
 
-// adoptedRest is the number of turns after a load until the first attempt for a family that does not change.
+// adoptedRest is the number of turns between a load and the first training attempt for a family that does not change.
 const adoptedRest = 4
 
-// Loading adds to the survey that more values may be loaded soon, and whether some have arrived since the last one.
+// Loading tells the current survey that more values may be loaded soon. arrived says whether any were loaded since the
+// last survey.
 func (t *Trainer) Loading(arrived bool) {
 	t.loading = true
 	t.arrived = t.arrived || arrived
 }
 
-// Keeps reports whether the values of a dictionary stay as they are, even if For returns another one.
+// Keeps reports whether values compressed with d should be left alone, even if For returns a different dictionary.
 func (p *Plan) Keeps(d *dictcodec.Dictionary) bool {
 	return d.Loaded() && !p.Retires(d) && !p.drains(d)
 }
 
-// drains reports whether the values of a loaded dictionary leave it, unless they would get larger.
+// drains reports whether values should move off the loaded dictionary d, unless that would make them larger.
 func (p *Plan) drains(d *dictcodec.Dictionary) bool { return p != nil && slices.Contains(p.drained, d) }
 
-// choiceOf returns the dictionary for which a value votes, or nil.
+// choiceOf returns the dictionary that a value votes for, or nil.
 func (t *Trainer) choiceOf(item Item) *dictcodec.Dictionary {
 	planned := t.plan.For(item.Form, item.Key)
 	provisional := t.arrived && planned.Loaded()
@@ -37,8 +38,8 @@ func (t *Trainer) choiceOf(item Item) *dictcodec.Dictionary {
 	return planned
 }
 
-// lastAttempt returns the last attempt for a family with a dictionary, which may be nil. The training by the writer of
-// a snapshot counts as one, unless most values were raw there.
+// lastAttempt returns the last training attempt for family f, whose dictionary d may be nil. Training by the node that
+// wrote a snapshot counts as an attempt, unless most of the family's values were raw there.
 func (t *Trainer) lastAttempt(f *family, d *dictcodec.Dictionary) attempt {
 	last := t.attempts[f.id]
 	isNew := t.arrived || last == attempt{}
@@ -57,12 +58,13 @@ func (t *Trainer) lastAttempt(f *family, d *dictcodec.Dictionary) attempt {
 	return attempt{raw: f.raw, ratio: 1.1 * f.stored / f.raw, rest: adoptedRest}
 }
 
-// hasRaw reports whether the survey has found a raw value of the family.
+// hasRaw reports whether the survey found an uncompressed value in the family.
 func (f *family) hasRaw() bool {
 	return slices.ContainsFunc(f.picks, func(p pick) bool { return p.Dictionary == nil })
 }
 
-// drain lets the new plan drain the least used of too many loaded dictionaries. To retire them could evict keys.
+// drain marks the least used loaded dictionaries for draining in the new plan if there are too many. Retiring them
+// instead could cause evictions.
 func (t *Trainer) drain(former *Plan) {
 	p := t.plan
 	for _, u := range t.used {
@@ -79,7 +81,7 @@ func (t *Trainer) drain(former *Plan) {
 	}
 }
 
-// trained returns the number of dictionaries in use that are not loaded.
+// trained returns the number of dictionaries in use that were trained here rather than loaded.
 func (t *Trainer) trained() (n int) {
 	for _, u := range t.used {
 		if !u.dictionary.Loaded() {

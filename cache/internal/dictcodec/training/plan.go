@@ -1,21 +1,22 @@
-// Package training decides which dictionaries a node has, and which one compresses a value.
+// Package training decides which dictionaries a node keeps, and which one is used to compress each value.
 //
-// A [Trainer] works in rounds. Its caller visits all owners of keys before each [Trainer.Step], and supplies what the
-// present [Phase] needs:
+// A [Trainer] works in rounds. Before each [Trainer.Step], the caller visits all owners of keys and supplies what the
+// current [Phase] needs:
 //
 //	Surveying    random keys with their sizes, and the dictionaries in use
-//	Collecting   values of one family, until there are enough for a dictionary; then those of the next family
-//	Publishing   nothing; the owners take the last [Plan]
+//	Collecting   one family's values, until there are enough for a dictionary; then the next family's
+//	Publishing   nothing; the owners pick up the latest [Plan]
 //
-// A family has the values of one form whose keys share a prefix. Prefixes that take little memory share one family.
+// A family is the set of values of one [Form] whose keys share a prefix. Prefixes that use little memory share a single
+// family.
 //
 // # Design
 //
-// The package is a core, and a bad decision only costs memory or time.
+// The package is a core: it has no goroutines, clocks or I/O. A bad decision only costs memory or time.
 //
-// The samples come from the stored values, and not from the writes. So a write records nothing, and loaded keys need no
-// second way. They are drawn in proportion to their memory. After a deploy, the values in the new format shrink badly,
-// so they soon dominate the samples.
+// Samples are taken from the stored values rather than from writes, so writes record nothing and loaded keys need no
+// separate code path. Samples are weighted by memory. After a deploy, values in a new format compress badly, so they
+// soon dominate the samples.
 package training
 
 import (
@@ -25,7 +26,7 @@ import (
 	"duva/cache/internal/prefix"
 )
 
-// Form tells values apart that have little in common, whatever their keys are.
+// Form distinguishes kinds of value that have little in common, regardless of their keys.
 type Form uint8
 
 // The forms of values.
@@ -37,7 +38,7 @@ const (
 	forms
 )
 
-// Plan assigns dictionaries to values. It never changes, so all owners share it. A nil Plan has no dictionary.
+// Plan assigns dictionaries to values. It is immutable, so all owners can share it. A nil Plan has no dictionaries.
 type Plan struct {
 	prefixes *prefix.Table
 	classes  [][forms]*dictcodec.Dictionary
@@ -59,19 +60,19 @@ func (p *Plan) For(form Form, key []byte) *dictcodec.Dictionary {
 	return p.classes[p.prefixes.Find(key)][form]
 }
 
-// Has reports whether For can return a dictionary.
+// Has reports whether For returns d for any value.
 func (p *Plan) Has(d *dictcodec.Dictionary) bool {
 	return p != nil && slices.ContainsFunc(p.classes, func(all [forms]*dictcodec.Dictionary) bool {
 		return slices.Contains(all[:], d)
 	})
 }
 
-// Retires reports whether the values of a dictionary have to leave it, even if they get larger.
+// Retires reports whether values must move off d, even if that makes them larger.
 func (p *Plan) Retires(d *dictcodec.Dictionary) bool {
 	return p != nil && slices.Contains(p.retired, d)
 }
 
-// Revision changes when stored values should be compressed anew.
+// Revision returns a number that changes whenever stored values should be recompressed.
 func (p *Plan) Revision() int {
 	if p == nil {
 		return 0

@@ -12,51 +12,52 @@ import (
 type Item struct {
 	Key         []byte
 	Form        Form
-	Raw, Stored int // bytes of the value
+	Raw, Stored int // the value's size before and after compression
 
-	Dictionary *dictcodec.Dictionary // nil: the value is raw
+	Dictionary *dictcodec.Dictionary // nil if the value is raw
 }
 
-// ratio returns the memory of the value relative to its length.
+// ratio returns the value's stored size as a fraction of its raw size.
 func (i Item) ratio() float64 { return float64(i.Stored) / float64(i.Raw) }
 
 type pick struct {
 	Item
-	count float64 // of the values for which it stands
+	count float64 // how many values this pick represents
 }
 
 const (
-	mostPicks = 8192 // of a survey; further ones are dropped
+	mostPicks = 8192 // per survey; further picks are dropped
 
-	// A prefix is a family of its own if it has so many raw bytes, and is among the largest.
+	// A prefix gets its own family if it has at least ownFrom raw bytes and ownPicks picks, and is among the maxOwn
+	// largest.
 	ownFrom   = 1 << 20
 	mostOwn   = 12
 	ownPicks  = 8
-	trainFrom = 128 << 10 // fewer raw bytes cannot pay for the smallest dictionary
+	trainFrom = 128 << 10 // with fewer raw bytes, even the smallest dictionary doesn't pay off
 
-	poorRatio = 0.5 // above it, values probably lack a dictionary for their kind
+	poorRatio = 0.5 // above this, values probably have no suitable dictionary
 )
 
-// The time between two attempts for a family that does not change is counted in turns. In one turn, clients write or
-// delete as many bytes as the node has.
+// The rest between two training attempts for an unchanging family is measured in turns. In one turn, clients write or
+// delete as many bytes as the node holds.
 const (
-	changedRest = 0.5 // after the values have changed; each further rest adds as much, up to mixedRest
+	changedRest = 0.5 // after the values changed; each further rest is this much longer, up to mixedRest
 	mixedRest   = 1.5
 	usualRest   = 8
-	restFactor  = 4 // from then on
+	restFactor  = 4 // growth of the rest once it has reached mixedRest
 	longestRest = 256
-	leastTurns  = 1.0 / 32 // of a survey, because some edits are not counted
+	leastTurns  = 1.0 / 32 // counted per survey, because some edits are not tracked
 )
 
-// Activity describes the memory of an owner, or of all of them.
+// Activity describes the memory and write activity of one owner, or of all owners.
 type Activity struct {
 	Bytes   int
-	Changed int  // bytes that were written or deleted since the last survey
-	Evicts  bool // it has evicted keys
-	AllKeys bool // it may evict any key, so larger values cause no refusal
+	Changed int  // bytes written or deleted since the last survey
+	Evicts  bool // keys have been evicted
+	AllKeys bool // any key may be evicted, so larger values never cause writes to be rejected
 }
 
-// Observe adds the activity of an owner to the survey.
+// Observe adds an owner's activity to the survey.
 func (t *Trainer) Observe(a Activity) {
 	t.activity.Bytes += a.Bytes
 	t.activity.Changed += a.Changed
@@ -68,8 +69,8 @@ func (a Activity) turns() float64 {
 	return max(float64(a.Changed)/float64(max(a.Bytes, 1)), leastTurns)
 }
 
-// smallGain returns the bytes up to which a gain waits for the next regular attempt. A new dictionary costs a sweep
-// over all keys, and in a cache that evicts anyway, a little more room brings hardly any hit.
+// smallGain returns the saving, in bytes, below which retraining waits for the next regular attempt. A new dictionary
+// costs a pass over all keys, and in a cache that evicts anyway, a little more room barely improves the hit rate.
 func (a Activity) smallGain() float64 {
 	if !a.Evicts {
 		return 0
@@ -77,25 +78,25 @@ func (a Activity) smallGain() float64 {
 	return float64(a.Bytes) / 32
 }
 
-// Pick adds a value to the survey, which stands for a number of values like it. It keeps the key.
+// Pick adds a value to the survey, as a representative of count similar values. It retains item.Key.
 func (t *Trainer) Pick(item Item, count float64) {
 	if len(t.picks) < mostPicks {
 		t.picks = append(t.picks, pick{item, count})
 	}
 }
 
-// family has the estimates of a survey for the values that share a dictionary.
+// family holds a survey's estimates for the values that share a dictionary.
 type family struct {
 	id      familyID
 	classes []int
 	picks   []pick
 
 	raw, stored float64 // bytes
-	worst       float64 // the sum of the ratios, weighted by stored bytes
+	worst       float64 // sum of the values' ratios, weighted by stored bytes
 }
 
 type familyID struct {
-	prefix string // "": all that have no family of their own
+	prefix string // "" for all prefixes that don't have their own family
 	form   Form
 }
 
@@ -105,7 +106,7 @@ func (f *family) add(p pick) {
 	f.raw, f.stored, f.worst = f.raw+float64(p.Raw)*p.count, f.stored+stored, f.worst+p.ratio()*stored
 }
 
-// families divides the picks. The result covers all classes and forms.
+// families groups the picks into families. The result covers every class and form.
 func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	single := make([]*family, prefixes.Len()*int(forms))
 	for i := range single {
@@ -133,8 +134,8 @@ func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	return all
 }
 
-// inherited returns the dictionary for which most of the family votes. Prefixes may differ between two surveys, so
-// it goes by the keys.
+// inherited returns the dictionary that most of the family votes for. It goes by the keys, because the prefixes may
+// differ from one survey to the next.
 func (f *family) inherited(choice func(Item) *dictcodec.Dictionary) (best *dictcodec.Dictionary) {
 	votes := map[*dictcodec.Dictionary]float64{}
 	for _, p := range f.picks {
@@ -147,13 +148,13 @@ func (f *family) inherited(choice func(Item) *dictcodec.Dictionary) (best *dictc
 	return best
 }
 
-// attempt is what the Trainer remembers of its last attempt to find a better dictionary for a family.
+// attempt records the Trainer's last attempt to find a better dictionary for a family.
 type attempt struct {
-	raw       float64 // bytes of the family at that time
-	ratio     float64 // about its best one since then
-	age, rest float64 // turns since then, and until the next attempt
-	smallGain float64 // bytes that it has to save
-	fullGrown bool    // it had the largest text, and no dictionary was too costly
+	raw       float64 // the family's raw bytes at that time
+	ratio     float64 // roughly the family's best ratio since then
+	age, rest float64 // turns since the attempt, and the age at which the next one is due
+	smallGain float64 // bytes that a new dictionary must save
+	fullGrown bool    // it used the largest text size, and no dictionary was rejected as too costly
 }
 
 // next returns the state after a survey, and reports whether another attempt is due.
@@ -165,31 +166,31 @@ func (a attempt) next(f *family, node Activity) (_ attempt, due bool) {
 	switch ratio := f.stored / f.raw; {
 	case a.raw == 0:
 		return attempt{raw: f.raw, ratio: ratio, rest: usualRest}, true
-	case ratio > 1.5*a.ratio, ratio > 1.15*a.ratio && f.stored-a.ratio*f.raw > node.smallGain(): // the values differ
+	case ratio > 1.5*a.ratio, ratio > 1.15*a.ratio && f.stored-a.ratio*f.raw > node.smallGain(): // values changed
 		return attempt{raw: f.raw, ratio: ratio, rest: changedRest}, true
 	case a.outgrownBy(f) && (ratio > poorRatio || f.stored/6 > node.smallGain()):
-		// A larger text seldom saves more than a sixth.
+		// A larger text rarely saves more than a sixth.
 		return attempt{raw: f.raw, ratio: ratio, rest: min(a.rest, usualRest), smallGain: node.smallGain()}, true
-	case a.age >= a.rest && a.rest < mixedRest: // the last samples may have had an old format beside the new one
+	case a.age >= a.rest && a.rest < mixedRest: // the last samples may have mixed an old format with the new one
 		return attempt{raw: f.raw, ratio: ratio, rest: a.rest + changedRest}, true
 	case a.age >= a.rest:
 		return attempt{raw: f.raw, ratio: ratio, rest: min(restFactor*a.rest, longestRest)}, true
-	default: // the margin keeps a lucky survey from setting the standard
+	default: // the 10% margin keeps one lucky survey from setting the baseline
 		a.ratio = min(a.ratio, 1.1*ratio)
 		return a, false
 	}
 }
 
-// outgrownBy reports whether a family has grown so much that another dictionary may pay.
+// outgrownBy reports whether the family has grown enough that a new dictionary may pay off.
 func (a attempt) outgrownBy(f *family) bool {
 	if a.fullGrown {
-		return f.raw > 8*a.raw // its first values may not be typical
+		return f.raw > 8*a.raw // its first values may not have been typical
 	}
 	return f.raw > 2*a.raw || f.raw > 1.25*a.raw && f.textBytes() > textFor(a.raw)
 }
 
-// recall adds picks of earlier surveys for each dictionary of whose values this one has missed the most. Values that
-// shrink well take little memory, so they are easy to miss, but would take much more without their dictionary.
+// recall adds picks from earlier surveys for any dictionary whose values this survey mostly missed. Values that
+// compress well use little memory, so they are easy to miss, but they would use much more without their dictionary.
 func (t *Trainer) recall() {
 	seen, examples := map[*dictcodec.Dictionary]float64{}, map[*dictcodec.Dictionary][]pick{}
 	for _, p := range t.picks {
@@ -212,7 +213,7 @@ func (t *Trainer) recall() {
 	t.examples = examples
 }
 
-// endSurvey makes a plan for the present prefixes, and lists the families that are due for an attempt.
+// endSurvey builds a plan for the current prefixes, and lists the families that are due for training.
 func (t *Trainer) endSurvey() {
 	t.recall()
 	keys := make([][]byte, len(t.picks))
@@ -225,11 +226,11 @@ func (t *Trainer) endSurvey() {
 	var usual [forms]*dictcodec.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
-		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() { // the snapshot was taken before or during a sweep
+		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() { // the snapshot predates the end of a recompression
 			plan.revision++
 		}
 		usual[f.id.form] = cmp.Or(usual[f.id.form], d)
-		if len(f.picks) == 0 { // keys with a new prefix may well have values of a known kind
+		if len(f.picks) == 0 { // keys with a new prefix probably have a known kind of value
 			d = usual[f.id.form]
 		}
 		plan.assign(f, d)
@@ -252,5 +253,5 @@ func (p *Plan) assign(f *family, d *dictcodec.Dictionary) {
 	}
 }
 
-// of returns the dictionary of a family, or nil.
+// of returns a family's dictionary, or nil.
 func (p *Plan) of(f *family) *dictcodec.Dictionary { return p.classes[f.classes[0]][f.id.form] }

@@ -19,37 +19,37 @@ const (
 	Publishing
 )
 
-// mostDictionaries limits the trained dictionaries in use. There, none is trained until the least used one has been
-// retired. For loaded ones see drain.
+// maxDictionaries limits the number of trained dictionaries in use. At the limit, training stops until the least used
+// one has been retired. See drain for loaded dictionaries.
 const mostDictionaries = 32
 
 const (
 	leastText     = 8 << 10
-	textPart      = 48       // of the raw bytes of a family, at most, that its text may have
-	samplesByText = 16       // bytes of samples for each byte of the text
-	longestSample = 32 << 10 // a longer value contributes both its ends
+	textPart      = 48       // a family's text is at most 1/48 of its raw bytes
+	samplesByText = 16       // bytes of samples per byte of text
+	longestSample = 32 << 10 // a longer value contributes its beginning and its end
 	leastSamples  = 8
-	testedPart    = 8 // of the samples, which are kept out of the training to judge its result
+	testedPart    = 8 // 1/8 of the samples are held out to evaluate the result
 )
 
-// The encoder waits for memory when the tables of all dictionaries exceed the processor's cache. So a text has only
-// smallText bytes, unless a larger one saves largeGain of the stored bytes. This holds only with Activity.AllKeys,
-// because any other server would refuse writes sooner.
+// The encoder stalls on memory when the tables of all dictionaries don't fit in the CPU cache. So a text is limited to
+// smallText bytes, unless a larger one saves at least largeGain of the stored bytes. This applies only with
+// Activity.AllKeys, because any other server would start rejecting writes sooner.
 const (
 	smallText = 16 << 10
 	largeGain = 0.04
 )
 
-// leastGain is the part of its memory that a family must save, so that its values are compressed anew.
+// minGain is the fraction of its memory that a family must save to justify recompressing its values.
 const leastGain = 0.05
 
-// Trainer keeps the dictionaries of a node up to date. Its zero value is ready for the first survey.
+// Trainer keeps a node's dictionaries up to date. The zero value is ready for the first survey.
 type Trainer struct {
 	phase    Phase
 	plan     *Plan
 	attempts map[familyID]attempt
 	used     []usage // as of the last survey
-	counted  []usage // by the present one
+	counted  []usage // counted so far by the current survey
 	picks    []pick
 	examples map[*dictcodec.Dictionary][]pick // see recall
 
@@ -57,31 +57,32 @@ type Trainer struct {
 	activity         Activity
 	prefersSpeed     bool // see smallText
 
-	due       []*family // the first one is being collected
+	due       []*family // samples are being collected for the first one
 	samples   [][]byte
-	collected int     // their bytes
+	collected int     // total length of samples
 	credit    float64 // see Wants
 	trainings int
 }
 
 type usage struct {
 	dictionary *dictcodec.Dictionary
-	raw        int // bytes of its values
+	raw        int // raw bytes of the values that use the dictionary
 }
 
-// Phase returns the present phase.
+// Phase returns the current phase.
 func (t *Trainer) Phase() Phase { return t.phase }
 
 // Plan returns the newest plan, which may be nil.
 func (t *Trainer) Plan() *Plan { return t.plan }
 
-// Trainings returns the number of collections that have ended.
+// Trainings returns the number of sample collections that have ended.
 func (t *Trainer) Trainings() int { return t.trainings }
 
-// Forget drops all that the Trainer knows of the values, and ends the round. Dictionaries stay while values use them.
+// Forget discards everything that the Trainer knows about the values, and ends the round. Dictionaries remain for as
+// long as values use them.
 func (t *Trainer) Forget() { *t = Trainer{phase: Publishing, used: t.used, trainings: t.trainings + 1} }
 
-// Uses adds to the survey that values with so many raw bytes are compressed by a dictionary.
+// Uses tells the survey that d compresses values with a total raw size of raw.
 func (t *Trainer) Uses(d *dictcodec.Dictionary, raw int) { t.counted = withUsage(t.counted, d, raw) }
 
 func withUsage(all []usage, d *dictcodec.Dictionary, raw int) []usage {
@@ -93,7 +94,7 @@ func withUsage(all []usage, d *dictcodec.Dictionary, raw int) []usage {
 	return all
 }
 
-// Bytes returns the memory of the dictionaries.
+// Bytes returns the memory used by the dictionaries.
 func (t *Trainer) Bytes() (bytes int) {
 	for _, u := range t.used {
 		bytes += u.dictionary.Bytes()
@@ -101,7 +102,7 @@ func (t *Trainer) Bytes() (bytes int) {
 	return bytes
 }
 
-// retire lists the dictionaries that still exist, and lets the new plan retire those that cost more than they save.
+// retire updates the list of dictionaries in use, and makes the new plan retire those that cost more than they save.
 func (t *Trainer) retire(former *Plan) {
 	for _, u := range t.used {
 		if t.plan.Has(u.dictionary) {
@@ -112,7 +113,7 @@ func (t *Trainer) retire(former *Plan) {
 	slices.SortStableFunc(t.used, func(a, b usage) int { return cmp.Compare(a.raw, b.raw) })
 	trained := t.trained()
 	for _, u := range t.used {
-		// A node may have hundreds of loaded dictionaries, so the retirement of one must never take memory.
+		// A node may have hundreds of loaded dictionaries, so retiring one must never increase memory use.
 		if u.dictionary.Loaded() && (t.loading || u.raw > u.dictionary.Bytes()) {
 			continue
 		}
@@ -129,20 +130,20 @@ func (t *Trainer) retire(former *Plan) {
 	}
 }
 
-// textBytes returns the size of the text that the family can pay for.
+// textBytes returns the largest text size that pays off for the family.
 func (f *family) textBytes() int { return textFor(f.raw) }
 
 func textFor(raw float64) int {
 	return min(1<<(bits.Len(uint(max(raw/textPart, leastText)))-1), dictcodec.MaxText)
 }
 
-// Full reports whether the collection has enough samples.
+// Full reports whether enough samples have been collected.
 func (t *Trainer) Full() bool {
 	return t.collected >= samplesByText*t.due[0].textBytes() && len(t.samples) >= 4*leastSamples
 }
 
-// Wants reports whether the collection needs a value. It passes over some that already shrink better than the others,
-// so that a new format has its share of the memory among the samples.
+// Wants reports whether a value should be collected. It skips some values that already compress better than the rest,
+// so that a new format is represented in the samples in proportion to its memory.
 func (t *Trainer) Wants(item Item) bool {
 	f := t.due[0]
 	if item.Form != f.id.form || !slices.Contains(f.classes, t.plan.prefixes.Find(item.Key)) {
@@ -155,13 +156,13 @@ func (t *Trainer) Wants(item Item) bool {
 	return true
 }
 
-// Spacing returns n such that every nth part of the family's values makes about twice the samples that are needed.
+// Spacing returns n such that taking every nth part of the family's values yields about twice the samples needed.
 func (t *Trainer) Spacing() int {
 	f := t.due[0]
 	return max(int(f.raw/float64(2*samplesByText*f.textBytes())), 1)
 }
 
-// Collect adds a copy of a value to the collection.
+// Collect adds a copy of a value to the samples.
 func (t *Trainer) Collect(value []byte) {
 	sample := bytes.Clone(value[:min(len(value), longestSample)])
 	if len(value) > longestSample {
@@ -170,7 +171,7 @@ func (t *Trainer) Collect(value []byte) {
 	t.samples, t.collected = append(t.samples, sample), t.collected+len(sample)
 }
 
-// Step ends the present phase, and reports whether the round goes on. For pause see dictcodec.Train.
+// Step ends the current phase, and reports whether the round continues. See dictcodec.Train for pause.
 func (t *Trainer) Step(pause func()) (more bool) {
 	switch t.phase {
 	case Surveying:
@@ -189,7 +190,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 	return true
 }
 
-// train gives a family a new dictionary, if that saves more memory than it takes.
+// train gives a family a new dictionary if that saves more memory than it costs.
 func (t *Trainer) train(f *family, pause func()) {
 	if len(t.samples) < leastSamples {
 		return
@@ -211,13 +212,14 @@ func (t *Trainer) train(f *family, pause func()) {
 	}
 	a := t.attempts[f.id]
 	a.fullGrown = f.textBytes() == dictcodec.MaxText && after >= (1-leastGain)*reached
-	if reached == before && a.rest == changedRest { // the survey was unlucky, or the new values shrink less anyway
+	if reached == before && a.rest == changedRest { // the survey was unlucky, or the new values just compress worse
 		a.rest = mixedRest
 	}
 	t.attempts[f.id] = a
 }
 
-// offer gives a family a dictionary that changes the ratio of its samples, and reports whether that was worthwhile.
+// offer gives a family the dictionary next if that is worthwhile, and reports whether it did. before and after are the
+// samples' ratios with the current dictionary and with next.
 func (t *Trainer) offer(f *family, next *dictcodec.Dictionary, before, after float64) (taken bool) {
 	present := t.plan.of(f)
 	cost := next.Bytes()
@@ -238,11 +240,11 @@ func (t *Trainer) offer(f *family, next *dictcodec.Dictionary, before, after flo
 	return true
 }
 
-// Most returns the greatest compressed length for which a value is worth the time to decode it.
-// A stricter limit would make the keys of a full server outgrow maxmemory at an upgrade.
+// MaxCompressedLen returns the largest compressed length that is worth the cost of decoding, for a value of raw bytes.
+// A stricter limit would make a full server's keys outgrow maxmemory after an upgrade.
 func Most(raw int) int { return raw - raw/8 }
 
-// ratioOf returns the memory of some values with a dictionary, which may be nil, relative to their length.
+// ratioOf returns the total size of values when compressed with d, which may be nil, as a fraction of their raw size.
 func ratioOf(d *dictcodec.Dictionary, values [][]byte, pause func()) float64 {
 	if d == nil {
 		return 1
