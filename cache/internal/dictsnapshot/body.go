@@ -9,7 +9,7 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// Form says what the pieces of a value are.
+// Form says how to interpret a value's pieces.
 type Form uint8
 
 // The forms. Their numbers are part of the format.
@@ -22,10 +22,11 @@ const (
 	EditedString
 )
 
-// HasLeaves reports whether a value of the form may have several pieces and parts.
+// HasLeaves reports whether a value of this form can have several pieces and parts.
 func (f Form) HasLeaves() bool { return f == List || f == LargeHash }
 
-// longestCompressed is the greatest raw length of a compressed piece. It limits the memory that one can claim.
+// longestCompressed is the maximum raw length of a compressed piece. It limits how much memory decoding one can
+// require.
 const longestCompressed = 1<<21 - 1
 
 var errLength = errors.New("a length is out of range")
@@ -46,7 +47,7 @@ type Codec interface {
 	Check(src []byte, rawLength int) (compressed []byte, ok bool)
 }
 
-// Codec returns the codec for the bytes of a compressed piece.
+// Codec returns the codec for a compressed piece's bytes.
 func (p *Piece) Codec() Codec {
 	if p.Edited {
 		return dictcodec.WithEdits{Dictionary: p.Dictionary}
@@ -54,7 +55,7 @@ func (p *Piece) Codec() Codec {
 	return p.Dictionary
 }
 
-// AppendBody begins a body. Its pieces must follow.
+// AppendBody appends the start of a body. The caller must append its pieces next.
 func AppendBody(b []byte, form Form, rank int) []byte {
 	return binary.AppendUvarint(append(b, byte(form)), uint64(rank))
 }
@@ -70,7 +71,7 @@ func (p *Piece) Append(b []byte) []byte {
 	return append(b, p.Bytes...)
 }
 
-// Body reads the pieces of an item.
+// Body reads an item's pieces.
 type Body struct {
 	Form Form
 	Rank int
@@ -79,7 +80,7 @@ type Body struct {
 	dictionaries []*dictcodec.Dictionary
 }
 
-// OpenBody begins to read a body that has a piece for each element of dictionaries.
+// OpenBody starts reading a body that has one piece for each element of dictionaries.
 func OpenBody(b []byte, dictionaries []*dictcodec.Dictionary) (Body, error) {
 	body := Body{in: input{rest: b}, dictionaries: dictionaries}
 	body.Form = Form(body.in.number(int(EditedString)))
@@ -97,7 +98,7 @@ func OpenBody(b []byte, dictionaries []*dictcodec.Dictionary) (Body, error) {
 // More reports whether there is another piece.
 func (b *Body) More() bool { return len(b.dictionaries) > 0 }
 
-// Next returns the next piece. If that is compressed, it is certain to decode.
+// Next returns the next piece. A compressed piece is validated, so it is guaranteed to decode.
 func (b *Body) Next() (Piece, error) {
 	p := b.next()
 	if b.in.failed || p.RawLength == 0 || !b.More() && len(b.in.rest) > 0 {
@@ -131,7 +132,7 @@ func (b *Body) next() Piece {
 	return p
 }
 
-// RawBytes returns the raw length of the remaining pieces, up to the first invalid one.
+// RawBytes returns the total raw length of the remaining pieces, up to the first invalid one.
 func (b Body) RawBytes() (n int) {
 	for b.More() {
 		if p := b.next(); !b.in.failed {
@@ -141,7 +142,7 @@ func (b Body) RawBytes() (n int) {
 	return n
 }
 
-// input reads numbers and bytes. A read that fails returns zero.
+// input reads varints and bytes. A failed read returns the zero value and sets failed.
 type input struct {
 	rest   []byte
 	failed bool

@@ -1,10 +1,11 @@
-// Package dictsnapshot has the format in which snapshots hold compressed values. A node writes and loads them as its memory
-// has them, so it compresses nothing again. With save-compressed, dump.rdb has this format too. Backups never do.
+// Package dictsnapshot defines the format of compressed values in snapshots. A node writes and loads them exactly as
+// they are in memory, so it doesn't have to recompress them. With save-compressed, dump.rdb uses this format too.
+// Backups never do.
 //
 // # Format
 //
-// A snapshot is an RDB file. A compressed value is an item of rdb.TypeStored, which has a checksum. A large container
-// may begin with items of rdb.TypeStoredPart for the same key. The value of each item is a head and a body:
+// A snapshot is an RDB file. A compressed value is an item of type rdb.TypeStored, which has a checksum. A large
+// container may begin with rdb.TypeStoredPart items for the same key. Each item's value consists of a head and a body:
 //
 //	head        | Version (1) | number of pieces | reference | reference | ...       one for each piece
 //	reference   | 0 |                                    the piece has no dictionary
@@ -15,10 +16,11 @@
 //	piece       | raw length | length | compressed bytes, and perhaps zeros |
 //	            | raw length | 0 | raw bytes |
 //
-// Numbers without a size are unsigned varints. A raw piece with a dictionary was in repeated use. It has counted
-// towards maxmemory as if it were compressed, so the loader compresses it.
+// Numbers without a size are unsigned varints. A raw piece that has a dictionary was kept decompressed because it was
+// frequently used. It counted toward maxmemory as if it were compressed, so the loader compresses it.
 //
-// Package dictcodec draws dictionaries and compressed bytes. The raw bytes of a piece depend on the [Form]:
+// Package dictcodec documents the format of dictionaries and compressed bytes. The raw bytes of a piece depend on the
+// [Form]:
 //
 //	String       the string                                                    one piece
 //	Document     a zero byte, and compact JSON                                 one piece
@@ -26,16 +28,16 @@
 //	List         a leaf: see types/leaf.go and integer.go                      one piece for each leaf
 //	LargeHash    a leaf of pairs: see types/leaf.go and hash.go                one piece for each leaf
 //
-// EditedString, from level 11 on, is a String whose compressed bytes are a dictcodec.Edited. Such a further Form needs a
-// level, but no new Version.
+// EditedString, from level 11 on, is a String whose compressed bytes are a dictcodec.Edited. Adding a Form like this
+// requires a new feature level, but no new Version.
 //
-// A change of any of these needs a new Version and a new level, and the old version must stay readable. The files in
-// cache/testdata/stored guard that.
+// Changing any of these formats requires a new Version and a new feature level, and the old version must stay readable.
+// The files in cache/testdata/stored test that.
 //
 // # Design
 //
-// Commands trust the bytes in memory. So the loader checks each symbol of each piece, and the structure of all values
-// but strings, even though the checksum has matched.
+// Commands trust the bytes in memory, so the loader validates every symbol of every piece, and the structure of every
+// value other than a string, even if the checksum matched.
 //
-// A file does not say which dictionary suits which keys. The training finds that out from the loaded values.
+// A file does not record which dictionary to use for which keys. The trainer works that out from the loaded values.
 package dictsnapshot

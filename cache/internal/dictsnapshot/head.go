@@ -15,7 +15,7 @@ import (
 // Version is the version of the format.
 const Version = 1
 
-// Writer writes the heads of one file. Its zero value is ready.
+// Writer writes the heads for one file. The zero value is ready to use.
 type Writer struct {
 	numbers map[*dictcodec.Dictionary]int
 	head    []byte
@@ -41,15 +41,16 @@ func (w *Writer) Head(dictionaries []*dictcodec.Dictionary) []byte {
 	return b
 }
 
-// Reader reads the heads of one file after the other. Equal dictionaries of several files become one. Its zero value is
-// ready.
+// Reader reads the heads from a sequence of files. Identical dictionaries in different files are deduplicated. The zero
+// value is ready to use.
 type Reader struct {
-	inFile []*dictcodec.Dictionary                                  // nil for one in a skipped item
-	gap    int                                                      // the most dictionaries that skipped items may have had
-	known  map[[sha256.Size]byte]weak.Pointer[dictcodec.Dictionary] // weak, so that a retired dictionary is freed
+	inFile []*dictcodec.Dictionary // nil for those in skipped items
+	// gap is an upper bound on the number of dictionaries that skipped items may have defined.
+	gap   int
+	known map[[sha256.Size]byte]weak.Pointer[dictcodec.Dictionary] // weak, so that retired ones are freed
 }
 
-// Head appends the dictionaries of a value's pieces to a slice, and returns the body.
+// Head parses a value's head. It appends the dictionary for each piece to the slice to, and also returns the body.
 func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
 	in := input{rest: value}
 	if version := in.number(math.MaxInt); version != Version {
@@ -78,14 +79,15 @@ func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.
 	return to, in.rest, nil
 }
 
-// mostSkipped limits the consecutive dictionaries in skipped items. Beyond it, the later ones are lost too.
+// maxSkipped limits the number of consecutive dictionaries in skipped items. If there are more, the later dictionaries
+// are lost too.
 const mostSkipped = 256
 
-// Skip notes that the head of an item is not read. A reference to one of its dictionaries then looks like the first
+// Skip records that an item's head was not read. A later reference to one of its dictionaries then looks like a first
 // use, and fails because no dictionary follows.
 func (r *Reader) Skip() { r.gap = mostSkipped }
 
-// define adds the next dictionary of the file.
+// define adds the file's next dictionary.
 func (r *Reader) define(number int, text []byte) (err error) {
 	sum := sha256.Sum256(text)
 	d := r.known[sum].Value()
@@ -107,7 +109,8 @@ func (r *Reader) makeKnown() {
 	}
 }
 
-// Sibling returns a Reader for another file, which shares equal dictionaries with r. Both have the same owner.
+// Sibling returns a Reader for another file, which shares identical dictionaries with r. The two must not be used
+// concurrently.
 func (r *Reader) Sibling() Reader {
 	r.makeKnown()
 	return Reader{known: r.known}
