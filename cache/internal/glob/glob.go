@@ -1,21 +1,22 @@
-// Package glob matches the patterns of KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but in a time that
-// no pattern can make exponential. [Pattern] has the syntax.
+// Package glob matches the patterns used by KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but without
+// exponential worst cases. See [Pattern] for the syntax.
 package glob
 
 import "bytes"
 
-// Pattern is a compiled glob pattern, for KEYS, SCAN MATCH, CONFIG GET or COMMAND LIST. It matches exactly like Redis 7.0:
+// Pattern is a compiled glob pattern, for KEYS, SCAN MATCH, CONFIG GET or COMMAND LIST. It matches exactly like Redis
+// 7.0:
 //
 //	h*llo       * is any number of bytes
 //	h?llo       ? is any one byte
 //	h[ae]llo    one of these bytes; [a-c] and [c-a] are ranges, [^e] is any other byte
-//	h\*llo      the byte behind the backslash itself, also within [ ]
+//	h\*llo      the byte after the backslash, literally, also within [ ]
 //
-// A class without a closing bracket ends with the pattern. A backslash at the end stands for itself. The empty key
-// matches only the empty pattern and the pattern "*", not even "**", because Redis looks at the pattern only while
-// the key has bytes.
+// A class without a closing bracket extends to the end of the pattern. A trailing backslash matches itself. The empty
+// key matches only the empty pattern and the pattern "*", not even "**", because Redis looks at the pattern only while
+// the key has bytes left.
 //
-// Most patterns have one star, or a literal between two. These need only functions of package bytes.
+// Most patterns have one star, or a literal between two stars. Those are matched with functions from package bytes.
 type Pattern struct {
 	kind    globKind
 	literal []byte // for all kinds except globAll and globAny
@@ -36,7 +37,7 @@ const (
 // All returns the pattern that matches every string.
 func All() Pattern { return Pattern{kind: globAll} }
 
-// New compiles a pattern. It keeps the slice.
+// New compiles a pattern. It retains the slice.
 func New(pattern []byte) Pattern {
 	prefix, suffix, hasStar := bytes.Cut(pattern, []byte("*"))
 	switch second := bytes.IndexByte(suffix, '*'); {
@@ -69,8 +70,8 @@ func (g *Pattern) Match(s []byte) bool {
 	return match(g.pattern, s)
 }
 
-// Match reports whether s matches a glob pattern of Redis. With fold, ASCII letters of either case are equal, as in
-// the names of settings and commands.
+// Match reports whether s matches a Redis glob pattern. If fold is set, ASCII letters match case-insensitively, as they
+// do in setting and command names.
 func Match(pattern, s []byte, fold bool) bool {
 	if len(pattern) == 1 && pattern[0] == '*' {
 		return true
@@ -81,7 +82,7 @@ func Match(pattern, s []byte, fold bool) bool {
 	return match(pattern, s)
 }
 
-// First returns the byte with which all strings begin that match, or -1 if they differ.
+// First returns the byte that every matching string starts with, or -1 if no such byte is known.
 func (g *Pattern) First() int {
 	if (g.kind == globExact || g.kind == globEnds) && len(g.literal) > 0 {
 		return int(g.literal[0])
@@ -89,9 +90,9 @@ func (g *Pattern) First() int {
 	return -1
 }
 
-// match handles all patterns except the lone star. If a byte does not match, only the last star takes one more
-// byte: any bytes that an earlier star could take instead, the last one can take as well. So the time is at most
-// len(pattern) * len(s), even for a*a*a*b. If this product is large, match calls matchLong.
+// match handles every pattern except a lone star. On a mismatch, it backtracks only to the last star, which consumes
+// one more byte, because the last star can consume anything that an earlier star could have. The time is therefore at
+// most len(pattern) * len(s), even for a*a*a*b. If that product is large, match calls matchLong.
 func match(pattern, s []byte) bool {
 	if len(s) == 0 {
 		return len(pattern) == 0
@@ -100,7 +101,7 @@ func match(pattern, s []byte) bool {
 		return matchLong(pattern, s)
 	}
 	p, i := 0, 0
-	star, mark := -1, 0 // position in pattern behind the last star; position in s where it was last tried
+	star, mark := -1, 0 // position in pattern after the last star, and position in s where it was last tried
 	for i < len(s) {
 		if p < len(pattern) && pattern[p] == '*' {
 			for p < len(pattern) && pattern[p] == '*' {
@@ -120,7 +121,7 @@ func match(pattern, s []byte) bool {
 		if star < 0 {
 			return false
 		}
-		// Let the last star take one more byte. Skip the bytes that cannot match the first byte after the star.
+		// Let the last star consume one more byte, and skip bytes that can't match the first byte after the star.
 		mark++
 		if c := pattern[star]; c != '?' && c != '[' && c != '\\' {
 			skip := bytes.IndexByte(s[mark:], c)
@@ -137,8 +138,8 @@ func match(pattern, s []byte) bool {
 	return p == len(pattern)
 }
 
-// matchOne matches c with the first element of pattern, which is not a star. It returns the length of that element,
-// or 0 if c does not match.
+// matchOne matches c against the first element of pattern, which must not be a star. It returns the length of that
+// element, or 0 if c does not match.
 func matchOne(pattern []byte, c byte) int {
 	switch pattern[0] {
 	case '?':
@@ -159,7 +160,7 @@ func matchOne(pattern []byte, c byte) int {
 	return 0
 }
 
-// matchClass is matchOne for a pattern that begins with '['.
+// matchClass implements matchOne for a pattern that starts with '['.
 func matchClass(pattern []byte, c byte) int {
 	i := 1
 	not := i < len(pattern) && pattern[i] == '^'
@@ -189,7 +190,7 @@ func classPart(rest []byte) (low, high byte, n int) {
 	return rest[0], rest[0], 1
 }
 
-// Work estimates the cost of matching s. The unit is the match of a short key with a plain pattern.
+// Work estimates the cost of matching s, in units of matching a short key against a simple pattern.
 func Work(g *Pattern, s []byte) int {
 	switch n := len(g.pattern); {
 	case g.kind != globAny:

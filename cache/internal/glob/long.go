@@ -2,19 +2,19 @@ package glob
 
 import "slices"
 
-// directWork is the largest product of the lengths of pattern and key for which match is used. It then takes up to
-// 0.1 ms.
+// directWork is the largest product of pattern length and key length that match handles itself, which takes up to 0.1
+// ms.
 const directWork = 64 << 10
 
-// matchLong gives the same result as match for a key that is not empty. Its time does not depend on the bytes: 2 ns
-// for each byte of the key and each 64 elements of the pattern (a byte, a ?, or a class), plus a little for each
-// byte of the pattern. With 30,000 bytes each it takes 30 ms.
+// matchLong gives the same result as match for a nonempty key. Its running time doesn't depend on the content: 2 ns per
+// key byte for every 64 pattern elements (a byte, a ?, or a class), plus a little per pattern byte. With 30,000 bytes
+// each, it takes 30 ms.
 //
-// It splits the pattern into blocks of 64 elements and runs each block through the whole key. A block follows all
-// possible matches at once, with one bit for each element. It passes on the positions in the key where it was
-// complete, because the next block may begin there.
+// It splits the pattern into blocks of 64 elements, and runs each block over the whole key. A block tracks all possible
+// matches at once, with one bit per element. It outputs the key positions at which it matched completely, which is
+// where the next block may start.
 func matchLong(pattern, s []byte) bool {
-	begins := make([]uint64, len(s)/64+1) // bit n: the block may begin after n bytes of the key
+	begins := make([]uint64, len(s)/64+1) // bit n is set if the block may start after n bytes of the key
 	begins[0] = 1
 	for {
 		var b globBlock
@@ -29,15 +29,14 @@ func matchLong(pattern, s []byte) bool {
 	}
 }
 
-// globBlock is up to 64 elements of a pattern.
+// globBlock holds up to 64 elements of a pattern.
 type globBlock struct {
 	elements int
-	bytes    [256]uint64 // by byte: the elements that match it
+	bytes    [256]uint64 // for each byte, the elements that match it
 	stars    uint64      // elements with a star before them; also set for a star after the last element
 }
 
-// fill takes elements from a pattern and returns the rest of the pattern. If it finds fewer than 64, the pattern is
-// finished.
+// fill consumes elements from pattern and returns the rest. If it finds fewer than 64, the pattern has ended.
 func (b *globBlock) fill(pattern []byte) (rest []byte) {
 	for len(pattern) > 0 && b.elements < 64 {
 		bit := uint64(1) << b.elements
@@ -71,7 +70,7 @@ func (b *globBlock) addClass(pattern []byte, bit uint64) int {
 	if not {
 		i++
 	}
-	var change [257]int // number of parts that contain a byte, minus that number for the previous byte
+	var change [257]int // difference array for the number of parts that contain each byte
 	for i < len(pattern) && pattern[i] != ']' {
 		low, high, n := classPart(pattern[i:])
 		change[low]++
@@ -87,10 +86,10 @@ func (b *globBlock) addClass(pattern []byte, bit uint64) int {
 	return min(i+1, len(pattern))
 }
 
-// run matches the block with a key. On entry begins has the positions where the block may begin, on return those
-// where the next block may begin. Bit n of state is set if the first n elements match up to the end of the key.
+// run matches the block against a key. On entry, begins holds the positions where this block may start, and on return,
+// those where the next block may start. Bit n of state is set if the first n elements match up to the end of the key.
 func (b *globBlock) run(s []byte, begins []uint64) (state uint64) {
-	complete := uint64(0) // 1: all 64 elements match up to here
+	complete := uint64(0) // 1 if all 64 elements match up to here
 	for i, begin := range begins {
 		part := s[64*i : min(64*i+64, len(s))]
 		next := uint64(0)
