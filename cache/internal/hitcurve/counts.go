@@ -2,32 +2,32 @@ package hitcurve
 
 import "math"
 
-// An estimate needs at least so many reads of tracked keys, and so many different keys.
+// An estimate needs at least minReads reads of tracked keys, and minKeys distinct keys.
 const (
 	leastReads = 1000
 	leastKeys  = 100
 )
 
-// tolerance is the difference of hit rates that the error of the sample explains.
+// tolerance is the difference in hit rate that sampling error can explain.
 const tolerance = 0.01
 
-// lostError is the relative error of Counts.lost that the choice of the sample explains.
+// lostError is the relative error in Counts.lost that sampling can explain.
 const lostError = 0.05
 
-// mostDoubt is the part of the reads whose outcome may be open at a size that the counts still Know.
+// maxDoubt is the largest fraction of reads whose outcome may be uncertain at a size for which Know returns true.
 const mostDoubt = 0.05
 
-// Counts describes the recent reads of a cache. Older reads count less, so the numbers are not whole.
+// Counts describes a cache's recent reads. Older reads have less weight, so the counts are not integers.
 type Counts struct {
-	Hits, Misses float64 // that the cache has had
+	Hits, Misses float64 // the cache's actual counts
 
-	// Estimates for all keys, from the sample:
-	byDistance histogram // reads, by the bytes with which LRU would just have hit
+	// Estimates for all keys, extrapolated from the sample:
+	byDistance histogram // reads, by the smallest LRU cache size that would have hit
 	never      float64   // reads that would miss at any size
-	first      histogram // those of them that have added a key, by the bytes of all keys until then
-	lost       float64   // reads that have missed an evicted key
-	repeated   float64   // those of them that came between another miss and the next write of their key
-	cells      *cells    // nil: the policy is not LHD
+	first      histogram // reads in never that added a key, by the total size of all keys at the time
+	lost       float64   // reads that missed an evicted key
+	repeated   float64   // reads in lost that came after another miss, before the key was stored again
+	cells      *cells    // nil unless the policy is LHD
 	handicap   float64   // see Fit
 
 	// The size of the sample:
@@ -35,7 +35,7 @@ type Counts struct {
 	keys    int
 }
 
-// histogram has reads by a number of bytes.
+// histogram counts reads, bucketed by a number of bytes.
 type histogram [distanceBuckets]float64
 
 func middle(b int) float64 { return (bucketStart(b) + bucketStart(b+1)) / 2 }
@@ -63,8 +63,8 @@ func (c *Counts) scale(factor float64) {
 	c.first.scale(factor)
 }
 
-// Add adds the counts of one part of a cache, which has a share of the bytes that may be evicted. The cache takes
-// overhead bytes for each byte of its keys.
+// Add adds the counts for one part of a cache, which holds the fraction share of the evictable bytes. The cache uses
+// overhead bytes of memory per byte of keys.
 func (c *Counts) Add(part *Counts, share, overhead float64) {
 	c.Hits, c.Misses, c.never = c.Hits+part.Hits, c.Misses+part.Misses, c.never+part.never
 	c.lost, c.repeated = c.lost+part.lost, c.repeated+part.repeated
@@ -79,8 +79,9 @@ func (c *Counts) Add(part *Counts, share, overhead float64) {
 	}
 }
 
-// Know reports whether the counts have seen enough keys for an estimate with so many bytes. The first read of a key
-// counts as a miss, but a cache that had been running for longer might have had it in the part that was not yet filled.
+// Know reports whether enough keys have been seen to estimate the hit rate at the given size. The first read of a key
+// counts as a miss, but a cache that had been running for longer might have held that key in the part that was not
+// filled yet.
 func (c *Counts) Know(bytes float64) bool {
 	doubt := 0.0
 	for b := 0; b < distanceBuckets && middle(b) < bytes; b++ {
@@ -94,15 +95,16 @@ func (c *Counts) Enough() bool {
 	return c.sampled >= leastReads && c.keys >= leastKeys && c.Hits+c.Misses > 0
 }
 
-// correctNever makes the misses of the sample agree with those of the cache. A few hot keys that are often deleted, or
-// that do not exist, may cause most misses, and the sample has too many of them or none. The misses of evicted keys are
-// spread over many cold keys, so their estimate is good, and no memory would avoid the rest.
+// correctNever adjusts the sample's misses to agree with the cache's actual misses. A few hot keys that are often
+// deleted or don't exist can cause most misses, and the sample has either too many of those keys or none. Misses on
+// evicted keys are spread over many cold keys, so their estimate is reliable, and no amount of memory would avoid the
+// remaining misses.
 func (c *Counts) correctNever() {
 	c.never = max(0, c.Misses-c.lost*(1+lostError), min(c.never, c.Misses-c.lost*(1-lostError)))
 }
 
-// lruMisses returns the part of the reads that would miss under LRU with so many bytes. It counts the misses and not
-// the hits, because the hits depend much on whether the few hottest keys happen to be in the sample.
+// lruMisses returns the fraction of reads that would miss in an LRU cache of the given size. It counts misses rather
+// than hits, because the hits depend heavily on whether the few hottest keys happen to be in the sample.
 func (c *Counts) lruMisses(bytes float64) float64 {
 	bytes = min(max(0, bytes), bucketStart(distanceBuckets))
 	b := bucket(uint64(bytes))
@@ -114,7 +116,7 @@ func (c *Counts) lruMisses(bytes float64) float64 {
 	return misses / (c.Hits + c.Misses)
 }
 
-// sampleMisses is lruMisses, or the same for LHD if that is the policy.
+// sampleMisses returns lhdMisses if the policy is LHD, and lruMisses otherwise.
 func (c *Counts) sampleMisses(bytes float64) float64 {
 	if c.cells == nil {
 		return c.lruMisses(bytes)
@@ -122,9 +124,9 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	return c.lhdMisses(bytes, c.handicap)
 }
 
-// unavoidable returns the misses that no size within reach avoids, if those of the sample fall to least. A policy that
-// misses less than LRU does so at each size. The model of LHD already has the gain of its policy, so its figure counts
-// unless it would leave nearly nothing to avoid.
+// unavoidable returns the miss ratio that no size within reach can avoid, given that the sample's miss ratio falls from
+// sample to floor. A policy that misses less than LRU is assumed to do so at every size. The LHD model already includes
+// its policy's gain, so its floor is used unless that would leave almost no avoidable misses.
 func (c *Counts) unavoidable(misses, sample, least float64) float64 {
 	if c.cells == nil {
 		return min(least, misses*least/sample)
@@ -132,25 +134,26 @@ func (c *Counts) unavoidable(misses, sample, least float64) float64 {
 	return min(least, misses*math.Sqrt(least/sample))
 }
 
-// HitRate estimates the hit rate with so many bytes, for a cache that has had the counts with present bytes. Both
-// may be infinite. The result is between 0 and 1, and does not fall as bytes grow. The counts must be Enough.
+// HitRate estimates the hit rate at size bytes, given that the counts were collected at size present. Either may be
+// infinite. The result is between 0 and 1, and never decreases as bytes grows. Enough must be true.
 func (c *Counts) HitRate(bytes, present float64) float64 {
 	misses, sample := c.Misses/(c.Hits+c.Misses), c.sampleMisses(present)
 	if bytes >= present {
-		// More memory avoids the same part of the avoidable misses as it does in the sample.
+		// More memory avoids the same fraction of the avoidable misses as it does in the sample.
 		if least := c.sampleMisses(reach * present); least < sample {
 			avoided := (sample - c.sampleMisses(bytes)) / (sample - least)
 			misses -= (misses - c.unavoidable(misses, sample, least)) * avoided
 		}
 		return min(max(0, 1-misses), 1)
 	}
-	// Each further key that a smaller cache lacks is missed as often as the present ones are, until a client stores it.
-	// The tolerance keeps a handful of misses from deciding this.
+	// Each additional key that a smaller cache evicts is missed as often as currently evicted keys are before a client
+	// stores it again. The tolerance keeps a handful of misses from dominating this factor.
 	burst := 1 + c.repeated/max(c.lost-c.repeated, tolerance*(c.Hits+c.Misses))
 	if c.cells != nil {
 		return min(max(0, 1-misses-burst*(c.sampleMisses(bytes)-sample)), 1)
 	}
-	// A policy that misses less is like LRU with a multiple of the memory, and loses hits as that cache would.
+	// A policy that misses less than LRU is modeled as LRU with proportionally more memory, and loses hits as that
+	// cache would.
 	worth := 1.0
 	for worth < reach && c.lruMisses(worth*present) > max(misses, c.lruMisses(reach*present))+tolerance {
 		worth *= 1.05

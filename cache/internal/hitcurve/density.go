@@ -7,27 +7,29 @@ import (
 	"slices"
 )
 
-// LHD keeps each class of keys up to the age at which its hits no longer pay for its memory. This file counts the reads
-// and the bytes by class and age, as a cache without a limit would have them, and makes the same choice for any size.
+// LHD keeps each class of keys up to the age at which its hits no longer justify its memory. This file counts reads and
+// bytes by class and age, as an unlimited cache would see them, and then makes the same choice for any given size.
 
 const (
-	sizeClasses = 14 // up to 64 bytes, and one for each doubling
-	hitClasses  = 4  // 0, 1, 2-3 and more hits
+	sizeClasses = 14 // one for up to 64 bytes, and one per doubling
+	hitClasses  = 4  // 0, 1, 2-3, and 4 or more hits
 	mostHits    = 4
 	classes     = sizeClasses * hitClasses
 
-	// An age is a distance. There are two for each doubling, from 1/64 of the memory to 64 times as much.
+	// Ages are measured as reuse distances. There are two buckets per doubling, from 1/64 of the memory to 64 times the
+	// memory.
 	ages = 24
 
-	// LHD keeps the youngest keys whatever they earn. They take at least this part of the memory: the quarter that was
-	// written last, and the keys that were read meanwhile.
+	// LHD keeps the youngest keys regardless of their hits. They use at least this fraction of the memory: the most
+	// recently written quarter, plus the keys that were read in the same period.
 	leastProtected = 0.3
 
-	// LHD chooses among a few sampled keys, which often lack the rare large one that should leave. So it does not get
-	// at least this part of the gain that a perfect choice has over LRU. The value comes from caches with mixed sizes.
+	// LHD chooses from a small sample of keys, which often doesn't include the rare large key that should be evicted.
+	// It therefore loses at least this fraction of the gain that perfect choices would have over LRU. The value was
+	// measured on caches with mixed sizes.
 	leastLostGain = 0.1
 
-	// Counts.Fit raises both parts by a handicap.
+	// Counts.Fit raises both fractions by a handicap of up to maxHandicap.
 	mostHandicap = 0.6
 	fitSteps     = 5
 )
@@ -41,19 +43,19 @@ func ageOf(distance float64, memory int64) uint8 {
 	return uint8(min(max(0, ages/2+2*math.Log2(distance/float64(memory))), ages-1))
 }
 
-// cell has the keys of one class and age, or of several ages in a row.
+// cell holds the totals for keys of one class and one age, or several consecutive ages.
 type cell struct{ reads, bytes float64 }
 
 func (c cell) plus(d cell) cell          { return cell{c.reads + d.reads, c.bytes + d.bytes} }
 func (c cell) times(factor float64) cell { return cell{c.reads * factor, c.bytes * factor} }
 
-// density returns the reads for each byte.
+// density returns the reads per byte.
 func (c cell) density() float64 { return c.reads / (c.bytes + 1) }
 
-// cells has the reads of a window, and the mean bytes in it.
+// cells holds the reads in a window and the mean bytes during it, by class and age.
 type cells [classes][ages]cell
 
-// add adds the cells of one part of a cache, which takes overhead bytes for each byte of its keys.
+// add adds the cells for one part of a cache, which uses overhead bytes of memory per byte of keys.
 func (c *cells) add(part *cells, overhead float64) {
 	for class := range part {
 		for age, p := range &part[class] {
@@ -62,9 +64,10 @@ func (c *cells) add(part *cells, overhead float64) {
 	}
 }
 
-// missed returns the reads that would miss in a cache of some size, a part of which has the youngest keys.
+// missed returns the reads that would miss in a cache of size room, where the fraction protectedPart is reserved for
+// the youngest keys.
 func (c *cells) missed(room, protectedPart float64) (reads float64) {
-	var open [ages]float64 // the part of each age that is not protected
+	var open [ages]float64 // the unprotected fraction of each age
 	protected := protectedPart * room
 	for age := range ages {
 		bytes := 1.0
@@ -74,7 +77,8 @@ func (c *cells) missed(room, protectedPart float64) (reads float64) {
 		kept := min(protected, bytes)
 		open[age], protected, room = 1-kept/bytes, protected-kept, room-kept
 	}
-	// A key reaches an age only if it has stayed through the ones before. So an age joins those that earn less.
+	// A key only reaches an age by being kept through the earlier ones, so merge each age with preceding ages that have
+	// a lower density.
 	var spans []cell
 	for class := range c {
 		first := len(spans)
@@ -97,15 +101,15 @@ func (c *cells) missed(room, protectedPart float64) (reads float64) {
 	return reads
 }
 
-// lhdMisses is lruMisses for LHD.
+// lhdMisses is the counterpart of lruMisses for LHD.
 func (c *Counts) lhdMisses(bytes, handicap float64) float64 {
 	perfect := (c.never + c.cells.missed(max(0, bytes), leastProtected+handicap)) / (c.Hits + c.Misses)
 	return perfect + (leastLostGain+handicap)*(c.lruMisses(bytes)-perfect)
 }
 
-// Fit prepares HitRate for a cache that has had the counts with present bytes. LHD also spares small prefixes, which
-// the sample does not know, and it needs time to learn. Both make it more like LRU. So Fit raises the handicap until
-// the sample misses as often as the cache. The counts must be Enough.
+// Fit calibrates HitRate, given that the counts were collected at size present. Real LHD also protects small prefixes,
+// which the sample knows nothing about, and needs time to learn. Both make it behave more like LRU. So Fit raises the
+// handicap until the sample misses as often as the cache does. Enough must be true.
 func (c *Counts) Fit(present float64) {
 	c.correctNever()
 	low, high := 0.0, mostHandicap
@@ -119,26 +123,26 @@ func (c *Counts) Fit(present float64) {
 	c.handicap = (low + high) / 2
 }
 
-// classRead is a read by the class and the bucket of the idle time that its key had.
+// classRead records a read by its key's class and idle time bucket.
 type classRead struct{ class, idle uint8 }
 
-// densities collects the cells of a Tracker.
+// densities collects the cells for a Tracker.
 type densities struct {
-	reads []classRead // since the last fold, which comes before the capacity is reached
+	reads []classRead // since the last fold, which happens before the slice is full
 
-	// Old counts do not shrink, because a fold has no time to visit all cells. New ones count unit times instead.
+	// A fold has no time to visit all cells, so instead of scaling old counts down, new ones are multiplied by unit.
 	sums    cells
 	unit    float64
-	surveys float64 // the sum of the weights with which the bytes were added
+	surveys float64 // sum of the weights with which bytes were added
 
-	unsurveyed uint64 // uses since the last survey
+	unsurveyed uint64 // accesses since the last survey
 	surveyedAt int64  // in Unix milliseconds
 }
 
-// largestUnit is far from the limit of a float64.
+// largestUnit keeps unit far from overflowing a float64.
 const largestUnit = 1e100
 
-// scale makes all earlier counts worth a part of what they were.
+// scale multiplies the weight of all earlier counts by factor.
 func (d *densities) scale(factor float64) {
 	if d.unit < largestUnit*factor {
 		d.unit /= factor
@@ -153,8 +157,8 @@ func (d *densities) scale(factor float64) {
 	d.unit, d.surveys = 1, d.surveys*factor
 }
 
-// foldDensities adds the reads since the last fold, and surveys the keys unless it has just done so. ageOf has the age
-// for each bucket of idle times.
+// foldDensities adds the reads since the last fold, and surveys the keys unless it did so very recently. ageOf maps
+// each idle time bucket to an age.
 func (t *Tracker) foldDensities(ageOf *[idleBuckets]uint8, uses uint64, now int64) {
 	d := t.densities
 	weight := d.unit * t.weight()
@@ -175,7 +179,7 @@ func (t *Tracker) foldDensities(ageOf *[idleBuckets]uint8, uses uint64, now int6
 	d.unsurveyed, d.surveyedAt = 0, now
 }
 
-// cells returns a copy of the present cells.
+// cells returns a copy of the current cells.
 func (d *densities) cells() *cells {
 	result := new(cells)
 	for class := range d.sums {

@@ -2,34 +2,37 @@
 //
 // # How it works
 //
-// A read is a hit under LRU if the distinct keys that were used since the last use of its key fit into the memory.
-// Their bytes are the distance of the read. So one histogram of distances gives the hit rate for all sizes at once.
+// Under LRU, a read is a hit if the distinct keys accessed since the last access to its key fit in memory. Their total
+// size is the read's reuse distance. A single histogram of distances therefore gives the hit rate at every size.
 //
-// A [Tracker] follows only the keys whose hash lies below a threshold, whether the cache has them or has evicted them,
-// and scales their distances up. It lowers the threshold when its table is full or its keys are used very often, so
-// its memory and its time are limited. This is SHARDS: Waldspurger and others, "Efficient MRC Construction with
-// SHARDS", FAST 2015.
+// A [Tracker] follows only the keys whose hash is below a threshold, whether they are cached or have been evicted, and
+// scales up their distances. It lowers the threshold when its table is full or its keys are accessed very often, which
+// bounds its memory and CPU time. This is SHARDS: Waldspurger et al., "Efficient MRC Construction with SHARDS", FAST
+// 2015.
 //
-// A read only notes how long its key was idle, which takes constant time. Now and then the tracker adds up the bytes of
-// its keys by their idle times, and so converts the times of the last reads into distances.
+// A read only records how long its key was idle, which takes constant time. Periodically, in a step called a fold, the
+// tracker sums its keys' sizes by idle time, and uses that to convert the recent reads' idle times to distances.
 //
-// A key that is new, has expired or was deleted misses at any size. One that a volatile policy must keep hits at any
-// size, and adds to no distance. [Counts.Know] rejects a size that is far beyond all keys so far, while new ones come.
+// A key that is new, expired or deleted misses at any size. A key that a volatile policy can't evict hits at any size,
+// and doesn't add to any distance. While new keys keep arriving, [Counts.Know] rejects sizes far beyond the total seen
+// so far.
 //
-// A read does not bring back an evicted key; only a write does. The tracker learns for each class of keys whether
-// clients store them again after a miss. If not, a key counts with its longest idle time since its last write.
+// Reading an evicted key doesn't bring it back; only a write does. For each class of keys, the tracker learns whether
+// clients store them again after a miss. If they don't, a key is counted with its longest idle time since its last
+// write.
 //
-// LHD may miss less than LRU with ten times the memory, so it has a model of its own: see density.go.
+// LHD can miss less often than LRU with ten times the memory, so it has its own model; see density.go.
 //
-// [Counts] holds the result of one or more trackers, and [Counts.HitRate] evaluates it. The cache knows its true hit
-// rate at its present size, so the curve is made to pass through that point. This corrects much of the error of the
-// sample, and adapts the curve of LRU to the remaining policies.
+// [Counts] holds the result from one or more trackers, and [Counts.HitRate] evaluates it. The cache knows its true hit
+// rate at its current size, so the curve is adjusted to pass through that point. This corrects much of the sampling
+// error, and adapts the LRU curve to the other policies.
 //
 // # Design
 //
-// The package is a core. It knows keys by their hashes, and is used by one goroutine at a time.
+// The package is a core: it has no goroutines, clocks or I/O. It identifies keys by their hashes, and is not safe for
+// concurrent use.
 //
-// An exact order of the tracked keys would need a tree, in which each read costs several times as much. Simulating the
-// real policy at each size would cost a small cache for each point of the curve, and on many cores each would have
-// only a few keys.
+// Keeping the tracked keys in exact order would need a tree, which would make each read several times more expensive.
+// Simulating the real policy at each size would need a small cache for each point on the curve, and with many cores
+// each of those would have only a few keys.
 package hitcurve

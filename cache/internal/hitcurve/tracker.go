@@ -6,83 +6,83 @@ import (
 )
 
 const (
-	// firstThreshold makes a tracker begin with one in four keys. More would slow down the reads of a small cache.
+	// firstThreshold makes a tracker start with one key in four. Tracking more would slow down reads in a small cache.
 	firstThreshold = 1 << 30
-	// reach is the multiple of the cache's memory beyond which a tracker forgets a key.
+	// A tracker forgets a key whose distance exceeds reach times the cache's memory.
 	reach = 8
-	// maxIdle is the time after which it does so in any case, before its clock repeats.
+	// maxIdle is the idle time after which a key is forgotten regardless, before the tracker's clock wraps around.
 	maxIdle = 1 << 30
-	// leastFoldMillis limits the processor time. If half as many uses as the table has entries take less time, the
-	// tracker follows fewer keys, down to an eighth of its capacity.
+	// minFoldMillis limits CPU time. If accesses fill a fold (half as many as the table has entries) in less time than
+	// this, the tracker follows fewer keys, down to an eighth of its capacity.
 	leastFoldMillis = 125
-	// leastWindow is the number of uses that Age keeps at least, for each key that the table can hold.
+	// minWindow is the minimum number of accesses that Age keeps, per key that the table can hold.
 	leastWindow = 32
-	// mostUnfilled limits Tracker.unfilled in both directions, so that it follows a change of the clients.
+	// maxUnfilled clamps Tracker.unfilled in both directions, so that it adapts when clients change their behavior.
 	mostUnfilled = 256
-	// mostMisses limits the weight of one key in Counts.repeated.
+	// maxMisses limits one key's contribution to Counts.repeated.
 	mostMisses = 16
 )
 
-// Tracker follows a sample of the keys of one table. Its caller reports only the keys that it Tracks.
+// Tracker follows a sample of the keys in one table. The caller reports only the keys for which Tracks returns true.
 type Tracker struct {
 	threshold uint32
 
-	entries []entry // a hash table with linear probing; at most three quarters are in use
+	entries []entry // hash table with linear probing; at most three quarters full
 	keys    int     // entries in use
 
-	clock    uint32 // counts the uses of tracked keys
-	foldedAt uint32 // its value at the last fold
-	foldTime int64  // of that fold, in Unix milliseconds
+	clock    uint32 // number of accesses to tracked keys
+	foldedAt uint32 // clock at the last fold
+	foldTime int64  // time of the last fold, in Unix milliseconds
 
 	// The reads since the last fold:
-	idle  [idleBuckets]uint32 // of keys that more memory could have kept, by their idle time
-	never uint32              // of other keys
-	lost  uint32              // those in idle that have missed
+	idle  [idleBuckets]uint32 // reads of keys that more memory could have kept, by idle time
+	never uint32              // reads of other keys
+	lost  uint32              // reads in idle that missed
 
-	// The evicted keys that clients have missed, less twice those that they have then stored again. If this is
-	// positive, most keys of the class stay missing.
+	// unfilled counts, per class, the evicted keys that clients missed, minus twice those that they then stored again.
+	// If it is positive, most keys in the class are not refilled after a miss.
 	unfilled [classes]int16
 
 	policy Policy
 	totals Totals // as of the last fold
-	window uint64 // the uses that counts remembers
+	window uint64 // number of accesses that counts covers
 	counts Counts
 
-	counted   int        // the keys of the last census, without those that were pruned
+	counted   int        // keys in the last census, minus those pruned since
 	meanBytes float64    // see MeanBytes
-	densities *densities // nil: the curve is that of LRU
+	densities *densities // nil if the curve is based on LRU
 }
 
 // Policy describes how a cache evicts.
 type Policy struct {
-	Memory    int64 // its limit, or 0
-	Volatile  bool  // keys without a deadline stay
-	ByDensity bool  // it is LHD
+	Memory    int64 // the memory limit, or 0
+	Volatile  bool  // keys without a deadline are never evicted
+	ByDensity bool  // the policy is LHD
 }
 
 // entry is a tracked key.
 type entry struct {
-	id       uint64 // 0: the entry is free
-	deadline int64  // in Unix milliseconds; 0: none
-	used     uint32 // Tracker.clock at its last use
+	id       uint64 // 0 if the entry is free
+	deadline int64  // in Unix milliseconds, or 0 for none
+	used     uint32 // Tracker.clock at the last access
 	bytes    uint32
 	hits     uint8 // up to mostHits
-	gap      uint8 // the bucket of the longest idle time that a cache must have bridged to have the key now
+	gap      uint8 // bucket of the longest idle time that the key must have survived to be cached now
 	evicted  bool
-	misses   uint8 // since its eviction, up to mostMisses
+	misses   uint8 // since eviction, up to maxMisses
 }
 
-// pins reports whether a key stays at any size.
+// pins reports whether a key is kept at any size, because the policy can't evict it.
 func (t *Tracker) pins(e *entry) bool { return t.policy.Volatile && e.deadline == 0 }
 
-// idleBucket returns the bucket of the idle time for which a cache must keep its keys to have this one.
+// idleBucket returns the bucket of the idle time for which a cache must keep keys in order to still have e.
 func (t *Tracker) idleBucket(e *entry) uint8 {
 	return max(e.gap, uint8(bucket(uint64(t.clock-e.used))))
 }
 
 func (e *entry) expired(now int64) bool { return e.deadline != 0 && e.deadline <= now }
 
-// Totals are the counters of a cache for all its keys, tracked or not.
+// Totals holds a cache's counters for all keys, tracked or not.
 type Totals struct{ Hits, Misses uint64 }
 
 // Key identifies a key. The lower half of Hash must be uniformly distributed.
@@ -91,16 +91,16 @@ type Key struct {
 	DB   int
 }
 
-// id is never 0, and has the lower half of the hash.
+// id returns a nonzero ID that preserves the lower half of the hash.
 func (k Key) id() uint64 { return (k.Hash + uint64(k.DB)<<33) | 1<<32 }
 
-// Item describes a key that the cache has.
+// Item describes a cached key.
 type Item struct {
 	Bytes    int
-	Deadline int64 // in Unix milliseconds; 0: none
+	Deadline int64 // in Unix milliseconds, or 0 for none
 }
 
-// Init prepares a tracker for so many keys at most. The zero Tracker tracks none.
+// Init prepares the tracker to follow at most the given number of keys. A zero Tracker tracks nothing.
 func (t *Tracker) Init(keys int) {
 	*t = Tracker{threshold: firstThreshold, entries: make([]entry, keys*4/3)}
 }
@@ -110,10 +110,10 @@ func (t *Tracker) Tracks(hash uint64) bool { return uint32(hash) < t.threshold }
 
 func (t *Tracker) capacity() int { return len(t.entries) * 3 / 4 }
 
-// weight returns the number of keys for which one tracked key stands.
+// weight returns how many keys each tracked key represents.
 func (t *Tracker) weight() float64 { return (1 << 32) / float64(t.threshold) }
 
-// Restart discards all counts, because the cache has another policy or size.
+// Restart discards all counts. Call it when the cache's policy or size changes.
 func (t *Tracker) Restart(policy Policy, totals Totals) {
 	t.policy, t.totals, t.window, t.counts = policy, totals, 0, Counts{}
 	t.idle, t.never, t.lost, t.foldedAt = [idleBuckets]uint32{}, 0, 0, t.clock
@@ -123,7 +123,7 @@ func (t *Tracker) Restart(policy Policy, totals Totals) {
 	}
 }
 
-// Flushed forgets all keys, because the cache has deleted them.
+// Flushed forgets all keys. Call it when the cache has deleted them.
 func (t *Tracker) Flushed(totals Totals, now int64) {
 	if t.keys > 0 {
 		t.Fold(totals, now)
@@ -136,26 +136,28 @@ func (t *Tracker) forget() {
 	t.keys, t.counted, t.threshold = 0, 0, firstThreshold
 }
 
-// Hit notes a read that has found its key. It returns false if the key is unknown. Then the caller calls Found.
+// Hit records a read that found its key. It returns false if the tracker doesn't know the key, in which case the caller
+// must call Found.
 func (t *Tracker) Hit(k Key) (known bool) {
 	e := t.find(k.id())
 	if e.id == 0 {
 		return false
 	}
 	t.reuse(e)
-	if t.unfilled[e.class()] <= 0 { // a smaller cache would have missed the key, but would get it back now
+	if t.unfilled[e.class()] <= 0 { // a smaller cache would have missed, but the client would refill it now
 		e.gap = 0
 	}
 	return true
 }
 
-// Found notes the read of a key that Hit does not know. It was last used before all tracked keys.
+// Found records a read of a key that Hit didn't know. The key is assumed to have been idle for longer than all tracked
+// keys.
 func (t *Tracker) Found(k Key, item Item) {
 	t.Stored(k, item)
 	t.countRead(t.find(k.id()), idleBuckets-1)
 }
 
-// Missed notes a read that has not found its key. now is in Unix milliseconds.
+// Missed records a read that did not find its key. now is in Unix milliseconds.
 func (t *Tracker) Missed(k Key, now int64) {
 	e := t.find(k.id())
 	if e.evicted && !e.expired(now) {
@@ -193,12 +195,12 @@ func (t *Tracker) countRead(e *entry, idle uint8) {
 	if d := t.densities; d != nil {
 		d.reads = append(d.reads, classRead{e.class(), idle})
 	}
-	if e.misses == 0 { // Stored must find the key in the class that has counted its miss
+	if e.misses == 0 { // after a miss, the class must not change until Stored has seen the key
 		e.hits = min(e.hits+1, mostHits)
 	}
 }
 
-// Touched notes a use that is no read of this cache, such as a read at another replica.
+// Touched records an access other than a read on this cache, such as a read on another replica.
 func (t *Tracker) Touched(k Key) {
 	if e := t.find(k.id()); e.id != 0 {
 		t.clock++
@@ -206,7 +208,7 @@ func (t *Tracker) Touched(k Key) {
 	}
 }
 
-// Stored notes that a key was created or changed. The table has room for one new key after each check of Due.
+// Stored records that a key was created or changed. After each check of Due, the table has room for one new key.
 func (t *Tracker) Stored(k Key, item Item) {
 	e := t.find(k.id())
 	if e.id == 0 {
@@ -221,14 +223,14 @@ func (t *Tracker) Stored(k Key, item Item) {
 	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: bytes, hits: e.hits}
 }
 
-// Evicted notes that the cache has given up a key which it would have kept with more memory.
+// Evicted records that the cache evicted a key that it would have kept with more memory.
 func (t *Tracker) Evicted(k Key) {
 	if e := t.find(k.id()); e.id != 0 {
 		e.evicted = true
 	}
 }
 
-// Deleted notes that no cache of any size would have a key now.
+// Deleted records that a key is gone regardless of the cache's size.
 func (t *Tracker) Deleted(k Key) {
 	if i := t.index(k.id()); t.entries[i].id != 0 {
 		t.remove(i)
@@ -240,9 +242,9 @@ func (t *Tracker) Due() bool {
 	return int(t.clock-t.foldedAt) >= len(t.entries)/2 || t.keys >= t.capacity()
 }
 
-// Fold adds the reads since its last call to the counts, and makes room in the table. now is in Unix milliseconds.
+// Fold adds the reads since the last fold to the counts, and makes room in the table. now is in Unix milliseconds.
 func (t *Tracker) Fold(totals Totals, now int64) {
-	// The weight of a read grows with the square of its place in the window, so a cold start soon fades.
+	// A read's weight grows with the square of its position in the window, so the effect of a cold start fades quickly.
 	uses := uint64(t.clock - t.foldedAt)
 	if uses > 0 {
 		place := float64(t.window) / float64(t.window+uses)
@@ -251,7 +253,7 @@ func (t *Tracker) Fold(totals Totals, now int64) {
 			t.densities.scale(place * place)
 		}
 	}
-	t.counts.Hits += float64(int64(totals.Hits - t.totals.Hits)) // a cache may take back a hit or a miss
+	t.counts.Hits += float64(int64(totals.Hits - t.totals.Hits)) // signed, because a cache may undo a hit or miss
 	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses))
 	busy := int(uses) >= len(t.entries)/2 && now >= t.foldTime && now < t.foldTime+leastFoldMillis
 	t.window, t.totals, t.foldedAt, t.foldTime = t.window+uses, totals, t.clock, now
@@ -265,10 +267,10 @@ func (t *Tracker) Fold(totals Totals, now int64) {
 	t.makeRoom(t.beyondReach(&c), now, busy)
 }
 
-// census describes the tracked keys that have not expired, and that the policy may evict.
+// census describes the tracked keys that are evictable and have not expired.
 type census struct {
-	bytes [idleBuckets]float64 // by their idle time
-	keys  [idleBuckets]int32   // likewise
+	bytes [idleBuckets]float64 // by idle time bucket
+	keys  [idleBuckets]int32   // by idle time bucket
 
 	all, resident int
 	residentBytes float64
@@ -309,7 +311,7 @@ func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
 	if t.densities != nil {
 		t.foldDensities(&ages, uses, now)
 	}
-	// Misses of keys that only replace deleted or expired ones do not make the sample grow.
+	// Misses on keys that only replace deleted or expired ones don't grow the sample.
 	first := min(int(t.never), c.all-t.counted)
 	t.counts.first[bucket(uint64(younger*weight))] += float64(first) * weight
 	t.counts.never += float64(t.never) * weight
@@ -320,8 +322,8 @@ func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
 	t.counted, t.meanBytes = c.all, c.residentBytes/float64(max(1, c.resident))
 }
 
-// beyondReach returns the idle time from which on no size of the curve would have a key. LHD keeps small keys far
-// longer than LRU does, so then the number of keys counts, too.
+// beyondReach returns the idle time at which no size on the curve would still hold a key. LHD keeps small keys far
+// longer than LRU does, so under LHD the number of keys is considered too.
 func (t *Tracker) beyondReach(c *census) uint32 {
 	bytes, keys := reach*float64(t.policy.Memory)/t.weight(), 0
 	if t.densities != nil {
@@ -336,7 +338,7 @@ func (t *Tracker) beyondReach(c *census) uint32 {
 	return maxIdle
 }
 
-// makeRoom adapts the threshold to the number of keys. It first forgets those that have been idle for so long.
+// makeRoom adapts the threshold to the number of keys. It first forgets keys whose idle time is at least idle.
 func (t *Tracker) makeRoom(idle uint32, now int64, busy bool) {
 	switch {
 	case t.keys >= t.capacity():
@@ -366,7 +368,7 @@ func (t *Tracker) prune(idle uint32, now int64) {
 	}
 }
 
-// Age halves the window of the reads that count, unless it would become too short for an estimate.
+// Age halves the window of counted reads, unless that would make it too short for an estimate.
 func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, leastWindow*uint64(t.capacity()))) }
 
 // Counts returns a copy of the counts as of the last Fold.
@@ -378,10 +380,10 @@ func (t *Tracker) Counts() *Counts {
 	return &counts
 }
 
-// MeanBytes estimates the mean size of the keys that the cache has and may evict, as of the last Fold.
+// MeanBytes estimates the mean size of the cached, evictable keys, as of the last Fold.
 func (t *Tracker) MeanBytes() float64 { return t.meanBytes }
 
-// find returns the entry of an id, or else the free one that it would get.
+// find returns the entry for id, or the free entry where it would be inserted.
 func (t *Tracker) find(id uint64) *entry { return &t.entries[t.index(id)] }
 
 func (t *Tracker) index(id uint64) int {
@@ -392,7 +394,8 @@ func (t *Tracker) index(id uint64) int {
 	return i
 }
 
-// home returns the first entry that an id may have. It depends on all bits, because keys of one shard may share some.
+// home returns the index at which probing for id starts. It depends on all bits, because keys in the same shard may
+// have some bits in common.
 func (t *Tracker) home(id uint64) int {
 	i, _ := bits.Mul64(id*0x9E3779B97F4A7C15, uint64(len(t.entries)))
 	return int(i)
@@ -405,10 +408,10 @@ func (t *Tracker) next(i int) int {
 	return i + 1
 }
 
-// remove frees an entry. It moves later ones back, so that no search ends too early at the gap.
+// remove frees an entry. It shifts later entries back, so that no probe stops early at the gap.
 func (t *Tracker) remove(gap int) {
 	for i := t.next(gap); t.entries[i].id != 0; i = t.next(i) {
-		// As unsigned numbers, these differences are in the order of the distances around the table.
+		// As unsigned numbers, these differences compare in the same order as the distances around the table.
 		if uint(i-t.home(t.entries[i].id)) >= uint(i-gap) {
 			t.entries[gap], gap = t.entries[i], i
 		}
@@ -417,13 +420,13 @@ func (t *Tracker) remove(gap int) {
 	t.keys--
 }
 
-// Buckets of a logarithmic histogram, with eight for each doubling.
+// The sizes of the logarithmic histograms, which have eight buckets per doubling.
 const (
-	idleBuckets     = 256 // for 32 bits
-	distanceBuckets = 384 // for more than 500 TB
+	idleBuckets     = 256 // covers 32 bits
+	distanceBuckets = 384 // covers more than 500 TB
 )
 
-// bucket returns the bucket of a number.
+// bucket returns the bucket for n.
 func bucket(n uint64) int {
 	if n < 8 {
 		return int(n)
@@ -432,7 +435,7 @@ func bucket(n uint64) int {
 	return min(8*shift+int(n>>shift), distanceBuckets-1)
 }
 
-// bucketStart returns the least number of a bucket.
+// bucketStart returns the smallest number in a bucket.
 func bucketStart(b int) float64 {
 	if b < 8 {
 		return float64(b)
