@@ -1,8 +1,8 @@
-// Package keyorder keeps the keys of a hash table in a second order, which is the same on all replicas.
+// Package keyorder keeps a hash table's keys in a second order that is the same on all replicas.
 //
-// The table itself is ordered by a hash that each process keeps secret. An [Index] maps positions in the common order
-// to these hashes, in about 16 bytes for a key. It is a list of sorted chunks, so no change moves more than one chunk
-// and the list.
+// The table itself is ordered by a hash that each process keeps secret. An [Index] maps positions in the shared order
+// to those hashes, using about 16 bytes per key. It is a list of sorted chunks, so an update moves at most one chunk's
+// entries and the list.
 package keyorder
 
 import (
@@ -11,18 +11,18 @@ import (
 	"sort"
 )
 
-// Entry stands for one key. Positions may be equal.
+// Entry represents one key. Different keys may have the same Position.
 type Entry struct {
 	Position     uint32
 	upper, lower uint32 // a uint64 would add padding
 }
 
-// NewEntry returns the entry of a key with a position and a hash.
+// NewEntry returns the entry for a key with the given position and hash.
 func NewEntry(position uint32, hash uint64) Entry {
 	return Entry{position, uint32(hash >> 32), uint32(hash)}
 }
 
-// Hash returns the hash by which the table finds the key.
+// Hash returns the hash that the table uses to find the key.
 func (e Entry) Hash() uint64 { return uint64(e.upper)<<32 | uint64(e.lower) }
 
 func compare(a, b Entry) int {
@@ -33,24 +33,24 @@ func compare(a, b Entry) int {
 }
 
 const (
-	chunkEntries = 128 // a full chunk is split, and two neighbours that fill only half of one are joined
+	chunkEntries = 128 // full chunks are split; two neighbors that fit in half a chunk are merged
 	chunkBytes   = 12*chunkEntries + 40
 )
 
 // Index is a sorted multiset of entries.
 type Index struct{ chunks []chunk }
 
-// chunk is never empty.
+// chunk is a sorted run of entries. It is never empty.
 type chunk struct {
 	entries []Entry
-	last    Entry // a copy, so that a search reads only the list of chunks
+	last    Entry // a copy, so that searching for a chunk reads only the chunk list
 }
 
 func newChunk(entries []Entry) chunk {
 	return chunk{append(make([]Entry, 0, chunkEntries), entries...), entries[len(entries)-1]}
 }
 
-// New returns an index of the entries, which it sorts.
+// New returns an index of the entries. It sorts the slice in place.
 func New(entries []Entry) *Index {
 	slices.SortFunc(entries, compare)
 	x := &Index{}
@@ -60,10 +60,10 @@ func New(entries []Entry) *Index {
 	return x
 }
 
-// Bytes returns the memory of the index.
+// Bytes returns the index's memory usage.
 func (x *Index) Bytes() int { return len(x.chunks) * chunkBytes }
 
-// find returns the chunk and the place of the first entry that is not below e, or the end of the last chunk.
+// find returns the chunk and offset of the first entry that is at least e, or the end of the last chunk.
 func (x *Index) find(e Entry) (n, i int) {
 	n = sort.Search(len(x.chunks)-1, func(n int) bool { return compare(x.chunks[n].last, e) >= 0 })
 	i, _ = slices.BinarySearchFunc(x.chunks[n].entries, e, compare)
@@ -85,7 +85,7 @@ func (x *Index) Add(e Entry) {
 	x.chunks[n] = chunk{entries, entries[len(entries)-1]}
 }
 
-// Remove removes an entry that the index has.
+// Remove removes an entry, which must be in the index.
 func (x *Index) Remove(e Entry) {
 	n, i := x.find(e)
 	entries := slices.Delete(x.chunks[n].entries, i, i+1)
@@ -103,10 +103,10 @@ func (x *Index) Remove(e Entry) {
 // Cursor reads an index in ascending order. It is valid until the index changes.
 type Cursor struct {
 	entries []Entry
-	chunks  []chunk // that follow
+	chunks  []chunk // the remaining chunks
 }
 
-// From returns a cursor at the first entry whose position is not below the given one.
+// From returns a cursor at the first entry at or after position.
 func (x *Index) From(position uint32) Cursor {
 	if len(x.chunks) == 0 {
 		return Cursor{}
@@ -115,7 +115,7 @@ func (x *Index) From(position uint32) Cursor {
 	return Cursor{x.chunks[n].entries[i:], x.chunks[n+1:]}
 }
 
-// End is above all positions.
+// End is greater than every position.
 const End = 1 << 32
 
 // Position returns the position of the next entry, or End.
