@@ -3,30 +3,31 @@ package lhd
 // Sizes of a History.
 const (
 	slotBytes   = 4
-	slotsPerKey = 4  // for each key that may be evicted; more slots gain next to nothing
-	memoryPart  = 40 // it takes this part of the memory at most
+	slotsPerKey = 4  // per evictable key; more slots gain almost nothing
+	memoryPart  = 40 // the history uses at most 1/40 of the memory
 )
 
-// History has the states of keys that have left the cache. It knows a key only by its hash, and has one slot for it.
-// A new entry replaces whichever key is in that slot, so old ones fade away at random, which does not bias the Model.
-// One in a thousand unknown keys is taken for another one. The zero value has no slots, and remembers nothing.
+// History is a ghost cache that remembers the states of keys that have left the cache. It is a direct-mapped table that
+// identifies keys only by hash. A new entry replaces whichever key is in its slot, so old entries fade away at random,
+// which does not bias the Model. About one unknown key in a thousand is mistaken for another. The zero value has no
+// slots and remembers nothing.
 type History struct {
 	slots []slot
-	swept int // the slot at which Sweep continues
+	swept int // the slot where Sweep resumes
 }
 
-// slot is an entry of a History, or 0:
+// slot is a History entry, or 0 if it is empty:
 //
 //	| fingerprint 10 | State 22 |
 //
-// The reads of the State are replaced by the flag counted.
+// The counted flag replaces the State's reads field.
 type slot uint32
 
 const (
 	stateMask = 1<<StateBits - 1
 
-	// counted is set if the key was evicted and has not returned. Only such a key counts in the Model. One that a
-	// client has deleted would never be hit, however popular its class is.
+	// counted is set if the key was evicted and has not been stored again. Only such keys count in the Model. A key
+	// that a client deleted would never be hit, however popular its class is.
 	counted slot = oneRead
 )
 
@@ -34,14 +35,14 @@ func (s slot) state() State { return State(s & stateMask &^ readsMask) }
 
 func (s *slot) set(state State, flag slot) { *s = *s&^stateMask | slot(state&^readsMask) | flag }
 
-// Bytes returns the memory of the history.
+// Bytes returns the history's memory usage.
 func (h *History) Bytes() int { return slotBytes * len(h.slots) }
 
 // Slots returns the number of slots.
 func (h *History) Slots() int { return len(h.slots) }
 
-// Fit gives the history a size that suits a cache with so many keys and so much memory. It forgets all keys if it
-// changes the size, so it tolerates a wide range of them.
+// Fit sizes the history for a cache with the given number of keys and amount of memory. Resizing forgets all keys, so
+// it leaves the size alone within a wide range.
 func (h *History) Fit(keys, memory int) {
 	most := min(memory/memoryPart/slotBytes, 1<<31-1)
 	want := min(slotsPerKey*keys, most)
@@ -50,12 +51,12 @@ func (h *History) Fit(keys, memory int) {
 	}
 }
 
-// find returns the slot of a key and its fingerprint. The history must have slots.
+// find returns a key's slot and fingerprint. The history must have slots.
 func (h *History) find(hash uint64) (s *slot, fingerprint slot) {
 	return &h.slots[uint64(uint32(hash))*uint64(len(h.slots))>>32], max(slot(hash>>32)<<StateBits, 1<<StateBits)
 }
 
-// lookup returns the slot of a key, or nil if it has no entry.
+// lookup returns a key's slot, or nil if the key has no entry.
 func (h *History) lookup(hash uint64) *slot {
 	if len(h.slots) == 0 {
 		return nil
@@ -69,7 +70,8 @@ func (h *History) lookup(hash uint64) *slot {
 // Evicted remembers a key that the policy has evicted.
 func (h *History) Evicted(hash uint64, state State) { h.add(hash, state, counted) }
 
-// Deleted remembers a key that has expired, or was deleted or overwritten, so that it can continue in its class.
+// Deleted remembers a key that expired or was deleted or overwritten, so that it can resume its class if it is stored
+// again.
 func (h *History) Deleted(hash uint64, state State) { h.add(hash, state, 0) }
 
 func (h *History) add(hash uint64, state State, flag slot) {
@@ -80,8 +82,8 @@ func (h *History) add(hash uint64, state State, flag slot) {
 	}
 }
 
-// Missed notes a read of a key that the cache lacks. If the key was evicted, it returns the state before this read:
-// with more memory, the read would have been a hit in that state.
+// Missed records a read of a key that is not in the cache. If the key was evicted, it returns the key's state before
+// this read, which is the state in which a larger cache would have had a hit.
 func (h *History) Missed(hash uint64, now Tick) (before State, evicted bool) {
 	s := h.lookup(hash)
 	if s == nil {
@@ -92,7 +94,8 @@ func (h *History) Missed(hash uint64, now Tick) (before State, evicted bool) {
 	return before, flag != 0
 }
 
-// Returned returns the state of a key that is being created. Its entry stays for MissedBefore.
+// Returned returns the initial state for a key that is being created, which keeps its old class if the history has it.
+// The entry is kept for MissedBefore.
 func (h *History) Returned(hash uint64, now Tick) State {
 	s := h.lookup(hash)
 	if s == nil {
@@ -102,8 +105,9 @@ func (h *History) Returned(hash uint64, now Tick) State {
 	return s.state()&^tickMask | New(now)
 }
 
-// MissedBefore is Missed for a key that has returned already: another replica reports its reads later than the log
-// brings the write that followed. It returns the state that the key had at the miss, and forgets it.
+// MissedBefore is like Missed, for a key that has already been stored again. That happens because another replica's
+// report of a read arrives later than the logged write that followed it. It returns the state that the key had at the
+// miss, and forgets the key.
 func (h *History) MissedBefore(hash uint64) (before State, ok bool) {
 	s := h.lookup(hash)
 	if s == nil {

@@ -5,55 +5,55 @@ import (
 	"slices"
 )
 
-// TurnTicks is the length of a turn: the time in which a cache without hits writes as much as it holds.
+// TurnTicks is the length of a turn, which is the time that a cache without hits takes to write as much as it holds.
 const TurnTicks = 64
 
-// SweepTicks is the time in which the owner of keys looks at each of them once, and reports its cell to Model.Saw.
+// SweepTicks is the interval in which an owner visits each of its keys once and reports the key's cell to Model.Saw.
 const SweepTicks = 64
 
-// HitProgress is the progress that a hit makes. A new key counts more, because only new keys cause evictions. Hits
-// count all the same, so that keys age while nothing is written.
+// HitProgress is how much a hit advances the model's clock. A new key counts for more, because only new keys cause
+// evictions. Hits still count, so that keys age even when nothing is written.
 const HitProgress = 1
 
-// insertProgress is that of a new key of the mean size.
+// insertProgress is how much a new key of mean size advances the clock.
 const insertProgress = 2
 
 const (
-	// leastTick is the progress of a tick in a cache with very few keys.
+	// minTick is the progress per tick in a cache with very few keys.
 	leastTick = 8
 
-	// The waits are computed anew after so many ticks, but only after so much progress that this costs little.
+	// The waits are recomputed every updateTicks ticks, but only after enough progress to amortize the cost.
 	updateTicks    = 16
 	updateProgress = 4096
-	// decay is the part of its counts that the model keeps at an update. Their half-life is about 12 turns.
+	// decay is the fraction of its counts that the model keeps at each update. The half-life is about 12 turns.
 	decay = 0.985
 )
 
-// Model learns from the hits of all keys how long the cache must keep a key for each hit. The zero value has no data,
-// and its waits grow with the age, so it begins like LRU.
+// Model learns from the hits on all keys how long the cache must keep a key per hit. The zero value has no data, and
+// its waits grow with age, so it starts out behaving like LRU.
 type Model struct {
 	hits     [Cells]float32
-	exposure [Cells]float32 // the ticks that keys have spent in each cell
+	exposure [Cells]float32 // total ticks that keys have spent in each cell
 
 	now      Tick
 	progress int // since the last tick
 
-	updated     Tick // when the waits were computed
+	updated     Tick // when the waits were last computed
 	sinceUpdate int  // progress since then
 }
 
-// Waits has for each cell the ticks that its keys have to stay for each hit. They are positive.
+// Waits holds, for each cell, the number of ticks that its keys must be kept per hit. All waits are positive.
 type Waits [Cells]float32
 
-// Now returns the present tick.
+// Now returns the current tick.
 func (m *Model) Now() Tick { return m.now }
 
-// TickProgress returns the progress of one tick in a cache with so many keys.
+// TickProgress returns the progress per tick for a cache with the given number of keys.
 func TickProgress(keys int) int { return max(leastTick, keys*insertProgress/TurnTicks) }
 
-// InsertProgress returns the progress that a new key makes. A large key counts more. Otherwise a flood of them would
-// stay young until it had driven out all small keys. But no key counts more than half a tick, so that one huge key does
-// not make all others old.
+// InsertProgress returns how much a new key advances the clock. Large keys count for more, because otherwise a flood of
+// them would stay young until it had pushed out all small keys. But no key counts for more than half a tick, so that
+// one huge key doesn't make all the others old.
 func InsertProgress(bytes, meanBytes, tickProgress int) int {
 	if bytes <= meanBytes {
 		return insertProgress
@@ -61,40 +61,40 @@ func InsertProgress(bytes, meanBytes, tickProgress int) int {
 	return min(insertProgress*bytes/max(1, meanBytes), tickProgress/2)
 }
 
-// Advance adds the progress of some requests to the time of a cache with so many keys. It reports whether it is time
-// for Update.
+// Advance advances the clock by progress, for a cache with the given number of keys. It reports whether Update is due.
 func (m *Model) Advance(progress, keys int) (due bool) {
 	m.progress += progress
 	m.sinceUpdate += progress
 	if tick := TickProgress(keys); m.progress >= tick {
 		m.now++
-		m.progress = min(m.progress-tick, tick) // a flush shortens the ticks, and must not make time jump
+		m.progress = min(m.progress-tick, tick) // a flush shortens the ticks, which must not make time jump
 	}
 	return m.now-m.updated >= updateTicks && m.sinceUpdate >= updateProgress
 }
 
-// Hit counts hits in these cells.
+// Hit counts one hit in each of the given cells.
 func (m *Model) Hit(cells []Cell) {
 	for _, c := range cells {
 		m.hits[c]++
 	}
 }
 
-// Saw counts keys that a sweep has found in these cells. Each stands for the SweepTicks until the next sweep.
+// Saw counts the keys that a sweep found in the given cells. Each accounts for the SweepTicks ticks until the next
+// sweep.
 func (m *Model) Saw(cells []Cell) {
 	for _, c := range cells {
 		m.exposure[c] += SweepTicks
 	}
 }
 
-// Update computes the waits, and then lets the counts decay.
+// Update computes the waits, and then decays the counts.
 func (m *Model) Update(waits *Waits) {
 	m.updated, m.sinceUpdate = m.now, 0
 	usual := m.usualWaits()
 	for first := 0; first < Cells; first += ages {
 		var rates [ages]float32
 		for age := range rates {
-			// Each cell begins with one hit at the usual rate, which decides until it has counts of its own.
+			// As a prior, each cell gets one hit at the usual rate, which dominates until the cell has its own counts.
 			rates[age] = (m.hits[first+age] + 1) / (m.exposure[first+age] + usual[age])
 		}
 		bestWaits((*[ages]float32)(waits[first:]), &rates)
@@ -104,12 +104,12 @@ func (m *Model) Update(waits *Waits) {
 	}
 }
 
-// regularHits is the number of hits from which a key counts as read regularly.
+// regularHits is the number of hits at which a key counts as regularly read.
 const regularHits = 3
 
-// PreferRegular makes a key that was read regularly, and is due again, wait less than any that was never read and is at
-// least as old. All hits of a polled key come at one age, so by the counts alone it would be hopeless as soon as it is
-// a little late. The preference ends at the age until.
+// PreferRegular gives a regularly read key that is due for another read a shorter wait than any never-read key that is
+// at least as old. All hits on a polled key come at the same age, so by the counts alone it would look hopeless as soon
+// as a poll is slightly late. The preference applies only up to the age until.
 func (m *Model) PreferRegular(w *Waits, until uint32) {
 	unread, last, common := float32(math.MaxFloat32), int(bucket(min(until, tickMask))), m.commonKinds()
 	for age := ages - 1; age >= 0; age-- {
@@ -126,8 +126,8 @@ func (m *Model) PreferRegular(w *Waits, until uint32) {
 	}
 }
 
-// commonKinds returns the kinds that have at least a quarter as many keys as the largest. The waits of the others are
-// mostly those of usualWaits, which hot keys make short.
+// commonKinds returns the kinds that have at least a quarter as many keys as the largest kind. The other kinds' waits
+// come mostly from usualWaits, which hot keys make short.
 func (m *Model) commonKinds() (common [kinds]bool) {
 	var exposure [kinds]float32
 	for cell, ticks := range m.exposure[:kinds*ages] {
@@ -140,7 +140,7 @@ func (m *Model) commonKinds() (common [kinds]bool) {
 	return common
 }
 
-// decayed returns a count after an update. A tiny one becomes 0, because denormal numbers are slow.
+// decayed returns a count's value after an update. Tiny counts become 0, because arithmetic on denormals is slow.
 func decayed(count float32) float32 {
 	if count < 1e-6 {
 		return 0
@@ -148,9 +148,9 @@ func decayed(count float32) float32 {
 	return count * decay
 }
 
-// usualWaits returns for each age the ticks between two hits, regardless of the class. An age without data of its own
-// gets a wait in proportion to the age, by the factor that fits all ages together. With a fixed factor, a cache without
-// hits would prefer the ages that few keys have reached, and evict its newest keys.
+// usualWaits returns the ticks between hits for each age, regardless of class. An age with no data gets a wait
+// proportional to the age, using the factor that best fits all ages together. With a fixed factor, a cache without hits
+// would favor the ages that few keys have reached, and evict its newest keys.
 func (m *Model) usualWaits() (waits [ages]float32) {
 	var hits, exposure, scale [ages]float32
 	allHits, allExposure, end := float32(1), float32(4), float32(0) // without any data, the factor is 4
@@ -169,23 +169,23 @@ func (m *Model) usualWaits() (waits [ages]float32) {
 	return waits
 }
 
-// span describes what happens to a key that the cache keeps through some consecutive buckets.
+// span describes what happens to a key that the cache keeps through a run of consecutive age buckets.
 type span struct {
 	hit    float32 // the probability of a hit
-	ticks  float32 // the expected time until the hit, or else until the end of the span
-	misses float32 // 1 - hit; a field, because the subtraction would lose a small probability
+	ticks  float32 // expected time until the hit or the end of the span, whichever is first
+	misses float32 // 1 - hit, stored because the subtraction would lose precision
 }
 
-// then returns the span that consists of s and the next one.
+// then returns the span that consists of s followed by next.
 func (s span) then(next span) span {
 	return span{s.hit + s.misses*next.hit, s.ticks + s.misses*next.ticks, s.misses * next.misses}
 }
 
-// bestWaits turns the rates of hits of one class into waits. The wait of an age is the least time for each hit, over
-// all later ages at which the cache could give up on the key. So a key stays through a quiet age if a busy one follows.
+// bestWaits converts one class's hit rates to waits. The wait for an age is the minimum time per hit over all later
+// ages at which the cache could give up on the key. A key is therefore kept through a quiet age if a busy one follows.
 //
-// It goes from old to young, and keeps the best spans of the later ages on a stack. A span joins the next one for as
-// long as that lowers its wait.
+// It works from old to young, keeping the best spans of the later ages on a stack. A span is merged with the next one
+// for as long as that lowers its wait.
 func bestWaits(waits, rates *[ages]float32) {
 	var later [ages]span
 	n := 0

@@ -1,7 +1,7 @@
 package lhd
 
-// Restored returns the state of a key of which only the Hits and the Age are known. The more hits it has had, the
-// shorter the gaps between them are taken to be.
+// Restored returns a state for a key of which only Hits and Age are known. It assumes that the more hits the key has
+// had, the shorter the gaps between them were.
 func Restored(hits int, age uint32, now Tick) State {
 	last := now - Tick(min(age, maxAge))
 	if hits <= 0 {

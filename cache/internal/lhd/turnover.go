@@ -1,46 +1,50 @@
 package lhd
 
 const (
-	// memorySteps is the number of steps in which a Turnover counts as many bytes as the memory has.
+	// memorySteps is the number of steps that it takes a Turnover to count one full memory's worth of bytes.
 	memorySteps = 128
-	// spareSteps makes up for the step under way, for bytes that owners report late, and for evictions that have freed
-	// more than the writes have taken yet.
+	// spareSteps is a margin for the step in progress, for bytes that owners report late, and for evictions that have
+	// freed more than writes have used so far.
 	spareSteps = 3
-	// growthSteps limits the growth that counts in a tick.
+	// growthSteps limits how much growth is counted in one tick.
 	growthSteps = 8
-	// loadedSteps in one tick do not count at all. They were there before the policy.
+	// Growth of loadedSteps or more in one tick is not counted at all, because those keys predate the policy.
 	loadedSteps = memorySteps / 4
 
-	// Hits count half for each so many ticks that a quarter of the memory lasts, but at least 1/2^mostHalvings.
+	// The progress from hits is halved for every halvingTicks ticks that it takes to write a quarter of the memory, up
+	// to maxHalvings times.
 	halvingTicks = 512
 	mostHalvings = 4
 )
 
-// Turnover tells how old a key is when some part of the memory has been written after its last use. It counts the
-// growth of a cache, and then the evicted bytes. So writes that need no room, and that would not move a key towards its
-// eviction under LRU, do not shorten a protection. The zero value is that of an empty cache.
+// Turnover computes how old a key is once a given fraction of the memory has been written since its last access. It
+// counts growth while the cache is filling, and evicted bytes after that. Writes that need no extra room, and so would
+// not move a key toward eviction under LRU, therefore don't shorten its protection. The zero value represents an empty
+// cache.
 type Turnover struct {
-	ended [2 * memorySteps]Tick // the last steps, in a ring
-	steps int64                 // that have ended
-	bytes int64                 // of the step under way
-	hits  int                   // that HitProgress has not counted yet
+	ended [2 * memorySteps]Tick // ring buffer of the ticks at which recent steps ended
+	steps int64                 // number of completed steps
+	bytes int64                 // bytes counted in the current step
+	hits  int                   // remainder that HitProgress has not counted yet
 
-	peak   int64 // the most bytes that keys have used, less those that evictions have freed since
-	peakAt Tick  // when it last rose
+	peak   int64 // peak bytes used by keys, minus what evictions have freed since
+	peakAt Tick  // when peak last rose
 }
 
-// StepBytes returns the evicted bytes that all owners together may hold back from the Turnover of so much memory.
+// StepBytes returns the size of a step for the given memory. All owners together may hold back that many evicted bytes
+// before reporting them.
 func StepBytes(memory int64) int64 { return max(1, memory/memorySteps) }
 
-// Count adds the bytes that a cache has evicted since the last call. Its keys have now used so many bytes of its
-// memory. Count reports whether a step has ended.
+// Count adds the bytes that the cache has evicted since the last call. used is how much of memory its keys now use. It
+// reports whether a step has ended.
 func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	step := StepBytes(memory)
-	// Keys also leave for a lower limit, or for the buffers of clients. Their bytes count when other keys replace them.
+	// Keys are also evicted because of a lower limit or for client buffers. Those bytes count only when other keys
+	// replace them.
 	shrunk := min(evicted, max(0, t.peak-used))
 	t.peak -= shrunk
 	t.bytes += evicted - shrunk
-	if used <= memory { // the cache fits its limit, so deletions must have freed the rest of a higher peak
+	if used <= memory { // the cache is within its limit, so deletions must have freed the rest of a higher peak
 		t.peak = min(t.peak, memory)
 	}
 	if used > t.peak && now != t.peakAt {
@@ -60,7 +64,7 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	return true
 }
 
-// StepAges returns the ticks since the end of each step that protects a key, from the last step backwards.
+// StepAges returns the age in ticks of each step that still protects keys, starting with the most recent.
 func (t *Turnover) StepAges(now Tick) []uint16 {
 	ages := make([]uint16, min(t.steps, memorySteps+spareSteps))
 	for back := range ages {
@@ -69,9 +73,9 @@ func (t *Turnover) StepAges(now Tick) []uint16 {
 	return ages
 }
 
-// Adopt replaces the steps so far by the StepAges of another cache, and drops the growth up to so many used bytes. Of a
-// step that both know, it keeps the higher age, so that the protection lasts long enough for the keys of both. Without
-// ages, all keys are protected as in a new cache.
+// Adopt replaces the recorded steps with another cache's StepAges, and ignores growth up to used bytes. For a step that
+// both caches know, it keeps the higher age, so that the protection lasts long enough for the keys of both. With no
+// ages, all keys are protected, as in a new cache.
 func (t *Turnover) Adopt(ages []uint16, used int64, now Tick) {
 	own := t.StepAges(now)
 	t.steps, t.bytes, t.peak = int64(min(len(ages), len(t.ended))), 0, max(t.peak, used)
@@ -85,14 +89,15 @@ func (t *Turnover) Adopt(ages []uint16, used int64, now Tick) {
 	}
 }
 
-// Grades is the number of grades of protection. A key of the grade 0 stays until a quarter of the memory has been
-// written, and one of the highest grade until all of it has.
+// Grades is the number of protection grades. A key of grade 0 is kept until a quarter of the memory has been written,
+// and a key of the highest grade until all of it has.
 const Grades = 7
 
-// RegularGrade is the grade with whose protection Model.PreferRegular ends: three quarters of the memory.
+// RegularGrade is the grade whose protection age limits Model.PreferRegular. It corresponds to three quarters of the
+// memory.
 const RegularGrade = 4
 
-// Protection returns the least age at which a key of a grade may be evicted.
+// Protection returns the minimum age at which a key of the given grade may be evicted.
 func (t *Turnover) Protection(grade int, now Tick) uint32 {
 	step := t.steps - int64(memorySteps/4+grade*(memorySteps*3/4)/(Grades-1)+spareSteps)
 	if step < 0 {
@@ -101,8 +106,8 @@ func (t *Turnover) Protection(grade int, now Tick) uint32 {
 	return min(uint32(now-t.ended[step%int64(len(t.ended))]), tickMask) + 1
 }
 
-// HitProgress returns the progress of some hits. It is lower in a cache that hardly evicts. Otherwise a protected key
-// would reach maxAge there, and seem as old as the oldest ones.
+// HitProgress returns how much the given number of hits advance the clock. The result is lower in a cache that rarely
+// evicts, because otherwise a protected key would reach maxAge and look as old as the oldest keys.
 func (t *Turnover) HitProgress(hits int, now Tick) int {
 	halvings := min(min(t.Protection(0, now), uint32(now))/halvingTicks, mostHalvings)
 	t.hits += hits
