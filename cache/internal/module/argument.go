@@ -6,7 +6,7 @@ import (
 	"duva/resp"
 )
 
-// Errors that commands of all types have.
+// Error replies that are common to all types' commands.
 const (
 	ErrSyntax          = "ERR syntax error"
 	ErrNotInteger      = "ERR value is not an integer or out of range"
@@ -15,7 +15,7 @@ const (
 	ErrWrongType       = "WRONGTYPE Operation against a key holding the wrong kind of value"
 )
 
-// Is reports whether an argument is the given word. Letters of either case are equal.
+// Is reports whether arg equals word, ignoring ASCII case.
 func Is(arg []byte, word string) bool {
 	if len(arg) != len(word) {
 		return false
@@ -28,7 +28,7 @@ func Is(arg []byte, word string) bool {
 	return true
 }
 
-// Lower converts an ASCII capital to lower case.
+// Lower converts an ASCII letter to lowercase.
 func Lower(b byte) byte {
 	if 'A' <= b && b <= 'Z' {
 		b += 'a' - 'A'
@@ -36,7 +36,7 @@ func Lower(b byte) byte {
 	return b
 }
 
-// UntilZero returns the part of an argument that Redis sees where it treats the argument as a string of C.
+// UntilZero returns the part of arg that Redis sees when it treats the argument as a C string.
 func UntilZero(arg []byte) []byte {
 	if end := bytes.IndexByte(arg, 0); end >= 0 {
 		return arg[:end]
@@ -44,7 +44,7 @@ func UntilZero(arg []byte) []byte {
 	return arg
 }
 
-// Integer reads an argument as Redis reads an integer. If it is invalid, Integer appends the error to the reply.
+// Integer parses an integer argument as Redis does. If it is invalid, Integer appends an error to the reply.
 func (c *Request) Integer(arg []byte) (n int64, ok bool) {
 	if n, ok = resp.ParseInt(arg); !ok {
 		c.Reply.Error(ErrNotInteger)
@@ -52,12 +52,13 @@ func (c *Request) Integer(arg []byte) (n int64, ok bool) {
 	return n, ok
 }
 
-// WrongArity appends the error for a number of arguments that the row allows, but the command does not. The name is in lower case.
+// WrongArity appends the error for an argument count that passes the command table's arity check but is still invalid.
+// name must be lowercase.
 func (c *Request) WrongArity(name string) {
 	c.Reply.Error("ERR wrong number of arguments for '" + name + "' command")
 }
 
-// AppendHelp appends the reply to the HELP subcommand of a container.
+// AppendHelp appends the reply for the HELP subcommand of a container command, such as XINFO.
 func AppendHelp(r *resp.Reply, container string, lines ...string) {
 	r.Array(len(lines) + 3)
 	r.Simple(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")

@@ -2,102 +2,108 @@ package module
 
 import "duva/resp"
 
-// Call is a command that is being executed. It is valid until the command returns. Keys have the numbers 0, 1, ... in the order of
-// the arguments.
+// Call is a command that is being executed. It is valid until the command returns. Keys are numbered 0, 1, ... in
+// argument order.
 type Call struct {
 	Request
 	Keyspace
 }
 
-// Request has the parts of a call that need no keyspace.
+// Request holds the parts of a call that don't involve the keyspace.
 type Request struct {
-	Args  [][]byte // Args[0] is the name as sent; the command must not change them
+	Args  [][]byte // Args[0] is the name as sent; the command must not modify them
 	Reply *resp.Reply
-	Now   int64  // Unix milliseconds; equal on all replicas
-	Seed  uint64 // the source of randomness; equal on all replicas
+	Now   int64  // Unix milliseconds; the same on all replicas
+	Seed  uint64 // the source of randomness; the same on all replicas
 
-	Bloom BloomDefaults // equal on all replicas
+	Bloom BloomDefaults // the same on all replicas
 }
 
-// BloomDefaults are those of cache.BloomDefaults.
+// BloomDefaults mirrors cache.BloomDefaults.
 type BloomDefaults struct {
 	Rate     float64
 	Capacity int64
 }
 
-// Keyspace is what a command may ask of the keyspace.
+// Keyspace is a command's interface to the keyspace.
 type Keyspace interface {
-	// Find returns the value of a key, which need not exist, and records the access. It reports false if the key holds another type.
-	// The Value is valid until the next Find.
+	// Find returns the value of a key, which need not exist, and records the access. It returns false if the key holds
+	// another type. The Value is valid until the next Find.
 	Find(key int, t *Type) (v Value, ok bool)
 
-	// Event publishes a keyspace event of the class d, if a client listens. The command calls it after the change.
+	// Event publishes a keyspace event of class d (module events) if a client is listening. The command calls it after
+	// making the change.
 	Event(key int, name string)
 
-	// Pause reports work, and lets other calls run if the call runs in slices and has done enough for one. The unit is the time for
-	// one element of a container: some 50 ns, or 16 bytes of a text that is parsed. A slice has 4,000 units.
+	// Pause reports work done, and yields to other calls if this call runs in slices and has used up a slice. One unit
+	// is the time to process one container element: about 50 ns, or parsing 16 bytes of text. A slice is 4,000 units.
 	Pause(work int)
 
-	// TakesLong reports whether a call that is about to take long should run in slices instead. The command then returns at once,
-	// without a change or a reply, and runs again.
+	// TakesLong reports whether a call that is about to do slow work should run in slices instead. If so, the command
+	// must return immediately, without making a change or replying, and it will be run again.
 	TakesLong() bool
 
-	// Takes claims bytes of working memory, and bytes that the keys will keep, from the bound of a log entry. They must
-	// be the same on all replicas. If it reports false, the command returns without a change, and its reply is replaced
-	// by an error. The row needs Long or growth.
+	// Takes claims working memory, and memory that the keys will keep, from the log entry's memory bound. The amounts
+	// must be the same on all replicas. If it returns false, the command must return without making a change, and its
+	// reply is replaced with an error. The command's definition must set Long or growth.
 	Takes(working, kept int) bool
 
-	// Workspace returns working memory from Type.NewWorkspace. Later calls use it again, but never while this one runs.
+	// Workspace returns working memory created by Type.NewWorkspace. Later calls reuse it, but never while this call is
+	// running.
 	Workspace(t *Type) Workspace
 
-	// Scratch returns an empty buffer, whose memory later calls use again. A call has one such buffer, and each Scratch empties it.
+	// Scratch returns an empty buffer whose memory later calls reuse. A call has only one such buffer, and each call to
+	// Scratch empties it.
 	Scratch() *[]byte
 }
 
-// Workspace is memory that the commands of a type keep, so that they need not allocate.
+// Workspace is memory that a type's commands reuse in order to avoid allocating.
 type Workspace interface {
-	// Held returns its bytes. The keyspace drops it after a call if they are more than 256 KiB.
+	// Held returns the workspace's size in bytes. The keyspace drops a workspace after a call if it exceeds 256 KiB.
 	Held() int
 }
 
-// Value is the value of a key. A key that does not exist has an empty one. Slices that its methods return are valid until the next
-// change of a key or the next Pause, unless the method says otherwise.
+// Value is a key's value. A key that does not exist has an empty value. Unless a method says otherwise, the slices that
+// it returns are valid until the next change to a key or the next Pause.
 //
-// A change keeps the deadline of the key, leaves the old content to dumps and replies that still need it, and notifies the clients
-// that watch or cache the key. Only a command with the flag Write may change a value, and never beyond MaxBytes.
+// A change preserves the key's TTL, keeps the old content for dumps and replies that still need it, and notifies
+// clients that watch or cache the key. Only a command with the Write flag may change a value, and it must never grow it
+// beyond MaxBytes.
 type Value interface {
 	Exists() bool
 	Len() int
 
-	// Bytes returns the whole value for reading. It stays valid during a Pause. If Edit has divided a large value into pieces, Bytes
-	// joins them, which takes a copy.
+	// Bytes returns the whole value for reading. The result stays valid across a Pause. If Edit has split a large value
+	// into pieces, Bytes has to copy them to join them.
 	Bytes() []byte
 
-	// At returns the bytes from an offset on for reading: at least one, and usually all up to the end. The offset is less than Len.
+	// At returns the bytes starting at offset, for reading. It returns at least one byte, and usually the rest of the
+	// value. offset must be less than Len.
 	At(offset int) []byte
 
-	// Edit is At for bytes that the command then changes. If a dump or a reply shares a large value, Edit copies only a piece of
-	// 64 KiB.
+	// Edit is like At, for bytes that the command will modify. If a dump or reply shares a large value, Edit copies
+	// only a 64 KiB piece.
 	Edit(offset int) []byte
 
-	// Set creates the key or replaces its value by a copy of b, which may be a part of the old value. Other calls may run during the
-	// copy, as in Pause.
+	// Set creates the key or replaces its value with a copy of b, which may alias the old value. Other calls may run
+	// during the copy, as in Pause.
 	Set(b []byte)
 
-	// Extend creates the key or appends zeros to its value, up to a length.
+	// Extend pads the value with zeros up to length, creating the key if necessary.
 	Extend(length int)
 
 	// Delete deletes the key.
 	Delete()
 
-	// Reply appends the bytes from..to to the reply as a bulk string. It does not copy a long one.
+	// Reply appends bytes [from, to) to the reply as a bulk string. A long range is not copied.
 	Reply(from, to int)
 }
 
-// MaxBytes is the length of the longest value, so that it fits into the longest string together with the byte for its type.
+// MaxBytes is the maximum length of a value. Together with its type byte, such a value is as long as the longest
+// string.
 const MaxBytes = 512<<20 - 1
 
-// Open is Find for the usual command: if the key holds another type, it appends the error to the reply.
+// Open is like Find, but appends a WRONGTYPE error to the reply if the key holds another type.
 func (c *Call) Open(key int, t *Type) (v Value, ok bool) {
 	if v, ok = c.Find(key, t); !ok {
 		c.Reply.Error(ErrWrongType)
@@ -105,14 +111,14 @@ func (c *Call) Open(key int, t *Type) (v Value, ok bool) {
 	return v, ok
 }
 
-// ReadAt fills p with the bytes of a value from an offset on. The value must have that many.
+// ReadAt fills p with the value's bytes starting at offset. The value must be long enough.
 func ReadAt(v Value, p []byte, offset int) {
 	for n := 0; n < len(p); {
 		n += copy(p[n:], v.At(offset+n))
 	}
 }
 
-// WriteAt overwrites the bytes of a value from an offset on. The value must have that many.
+// WriteAt overwrites the value's bytes starting at offset with p. The value must be long enough.
 func WriteAt(v Value, p []byte, offset int) {
 	for n := 0; n < len(p); {
 		n += copy(v.Edit(offset+n), p[n:])

@@ -5,58 +5,58 @@ import (
 	"duva/resp"
 )
 
-// Containers is what a command may ask of the keyspace if its type has elements, and a kind of its own.
+// Containers is the keyspace interface for the commands of a type that has elements and its own kind.
 type Containers interface {
-	// Key returns the name of a key.
+	// Key returns a key's name.
 	Key(key int) []byte
 
-	// Read returns the container of a key, which is empty if the key does not exist, or nil if the key holds another type. It counts a
-	// hit or a miss and records the access. The container is valid until the next Read or Peek.
+	// Read returns a key's container, which is empty if the key does not exist, or nil if the key holds another type.
+	// It counts a hit or miss and records the access. The container is valid until the next Read or Peek.
 	Read(key int) *types.Container
 
-	// Peek is Read without an effect on counters.
+	// Peek is like Read, but doesn't update any counters.
 	Peek(key int) *types.Container
 
-	// Write is Read for a command that changes the container, and then calls Close. If the key holds another type, Write appends the error
-	// to the reply. Only one container can be open for writing.
+	// Write is like Read, for a command that will modify the container and then call Close. If the key holds another
+	// type, Write appends an error to the reply. Only one container can be open for writing at a time.
 	Write(key int) *types.Container
 
 	// Close stores the container from Write, or deletes the key if the container is empty.
 	Close(key int, change Change)
 
-	// Event publishes a keyspace event of the type's class, if a client listens.
+	// Event publishes a keyspace event of the type's class if a client is listening.
 	Event(key int, name string)
 
-	// Spend counts work for the budget of a script.
+	// Spend charges work to a script's budget.
 	Spend(work int)
 
-	// Most returns the length of the reply at which the command stops encoding elements, and calls Remain.
+	// Most returns the reply length at which the command should stop encoding elements and call Remain.
 	Most() int
 
-	// Remain leaves the rest of a long reply to encode, which later gets the container as it is now. encode appends elements until the
-	// reply has a length of most bytes, and reports whether it has appended the last one.
+	// Remain defers the rest of a long reply to encode, which is later called with the container as it is now. encode
+	// must append elements until the reply is most bytes long, and report whether it has appended the last one.
 	Remain(key int, v *types.Container, encode func(r *resp.Reply, v *types.Container, most int) (done bool))
 
-	// Wait makes the client of a blocking command wait. Later the command runs again, with these arguments.
+	// Wait blocks the client of a blocking command. The command will run again later, with args as its arguments.
 	Wait(args [][]byte)
 }
 
 // Change describes what a command has done to a container.
 type Change struct {
-	Elements int    // that have changed
-	Event    string // "": the name of the command; or NoEvent
-	Quiet    bool   // clients that watch or cache the key learn nothing
-	Grown    bool   // the value has outgrown the first encoding of its kind
+	Elements int    // number of elements changed
+	Event    string // "" for the command's name, or NoEvent
+	Quiet    bool   // don't notify clients that watch or cache the key
+	Grown    bool   // the value has outgrown its kind's initial encoding
 }
 
-// NoEvent is the event of a Change that causes none.
+// NoEvent is the Event for a Change that publishes no event.
 const NoEvent = "-"
 
-// Amounts of work for Containers.Spend, in nanoseconds. They are a part of the effect of log entries.
+// Costs for Containers.Spend, in nanoseconds. The effect of log entries depends on these values.
 const (
-	CopyWork    = 40    // for an element that is copied with its neighbours
-	CombineWork = 125   // for a member of a set in a union, an intersection or a difference
-	KeyWork     = 150   // for a key or an element that is looked up
-	ScoreWork   = 250   // as CombineWork for a sorted set, and for a member that is added to one
-	NodeWork    = 2_000 // to search a node of a stream
+	CopyWork    = 40    // per element copied in bulk
+	CombineWork = 125   // per set member in a union, intersection or difference
+	KeyWork     = 150   // per key or element lookup
+	ScoreWork   = 250   // like CombineWork for sorted sets, and per member added to one
+	NodeWork    = 2_000 // per stream node searched
 )

@@ -1,11 +1,11 @@
-// Package module is the seam between the keyspace and types of values that have their own package. Package cache imports such a
-// package and never the reverse: the type sees the keyspace only through a [Call].
+// Package module is the interface between the keyspace and the value types that live in their own packages. Package
+// cache imports those packages, never the reverse, so a type sees the keyspace only through a [Call].
 //
-// A value of a [Type] is a string of bytes that only its type understands. The keyspace stores it like a string, behind one byte that
-// names the type. So TYPE, COPY, RENAME, expiry, eviction, WATCH, scripts and snapshots need no code in the type, except for its form
-// in a dump.
+// A value of a [Type] is a byte string that only its type understands. The keyspace stores it like a string, preceded
+// by one byte that identifies the type. So TYPE, COPY, RENAME, expiry, eviction, WATCH, scripts and snapshots need no
+// type-specific code, apart from the type's RDB encoding.
 //
-// A command is a function of a Call. Its row is in package cache, with all other rows:
+// A command is a function that takes a Call. Its definition is in package cache, with all the others:
 //
 //	func Append(c *module.Call) {
 //		v, ok := c.Open(0, Type)
@@ -19,20 +19,22 @@
 //		c.Reply.Int(int64(v.Len()))
 //	}
 //
-//	{Name: "note.append", Syntax: "key text", Level: 4, Flags: Write | DenyOOM | Module, KeyAccess: "RW insert", Run: moduleRun(note.Append), ...}
+//	{Name: "note.append", Syntax: "key text", Level: 4, Flags: Write | DenyOOM | Module, KeyAccess: "RW insert",
+//		Run: moduleRun(note.Append), ...}
 //
-// A type with elements, such as the stream, has a kind and a row of functions in package cache instead. Its commands reach their keys through
-// [Containers].
+// A type with elements, such as a stream, instead has its own kind and table of functions in package cache. Its
+// commands access their keys through [Containers].
 //
 // # Replicas
 //
-// Each replica runs the same calls, so the effect of a command must follow from its arguments, its values, Call.Now and Call.Seed.
-// A read changes no byte. A command that fails has changed nothing.
+// Each replica runs the same calls, so a command's effect must depend only on its arguments, its values, Call.Now and
+// Call.Seed. A read must not modify the value, and a command that fails must not change anything.
 //
 // # Long commands
 //
-// If the row has Long set, a call runs in slices when an argument or its values of a Parsed type have 256 KiB or more, or when it has
-// thousands of arguments. Other calls run while it is in [Keyspace.Pause]. The command reads and computes first, and changes its keys last: from
-// the first change on Pause does nothing. If another call changes one of its keys before, Pause does not return, and the command runs
-// again in one piece. So it must keep no state outside its call.
+// If the command's definition sets Long, a call runs in slices when an argument or its values of a Parsed type are at
+// least 256 KiB, or when it has thousands of arguments. Other calls run while it is in [Keyspace.Pause]. The command
+// should read and compute first and change its keys last, because Pause does nothing after the first change. If another
+// call changes one of its keys before then, Pause does not return, and the command is rerun without pausing. It must
+// therefore keep no state outside its call.
 package module

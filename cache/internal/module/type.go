@@ -8,34 +8,35 @@ import (
 	"duva/persist/rdb"
 )
 
-// Type is a type of values that are strings of bytes. In a dump such a value is a sequence of fields, as that of a Redis module is.
+// Type is a value type whose values are byte strings. In an RDB file, such a value is a sequence of fields, like a
+// Redis module's value.
 type Type struct {
-	Name    string // for TYPE and in dumps: nine of the characters A-Z, a-z, 0-9, - and _
-	Version int    // of the fields that Save writes; at most 1023
+	Name    string // shown by TYPE and stored in dumps; nine characters from A-Z, a-z, 0-9, - and _
+	Version int    // encoding version of the fields that Save writes; at most 1023
 
-	// Parsed means that commands read the whole value. A row with Long then runs in slices if its values are long.
+	// Parsed means that commands read the whole value. A Long command then runs in slices if its values are long.
 	Parsed bool
 
-	// NewWorkspace returns memory for Keyspace.Workspace. It is nil if the commands do not ask for that.
+	// NewWorkspace creates the memory for Keyspace.Workspace. It may be nil if the commands don't use that.
 	NewWorkspace func() Workspace
 
-	// Save writes the fields of a value.
+	// Save writes a value's fields.
 	Save func(w *Writer, value []byte)
 
-	// Load appends the value that some fields stand for to dst. The fields come from a client or a file, so Load checks everything
-	// on which the commands rely, and the version. It spends no more memory than the fields justify. Load after Save returns the
-	// same bytes.
+	// Load decodes a value from its fields and appends it to dst. The fields come from a client or a file, so Load must
+	// validate the version and everything that the commands rely on, and must not allocate more memory than the fields
+	// justify. Loading a saved value must return the same bytes.
 	Load func(dst []byte, r *Reader) ([]byte, error)
 }
 
-// Dump returns the form of a value in a dump. It refers to the memory of the value.
+// Dump returns a value's RDB representation, which aliases value.
 func (t *Type) Dump(value []byte) *rdb.Module {
 	w := Writer{rdb.Module{Name: t.Name, Version: t.Version}}
 	t.Save(&w, value)
 	return &w.m
 }
 
-// Restore appends the value that has a form in a dump to dst. pause becomes Reader.Pause.
+// Restore decodes the RDB representation m and appends the value to dst. pause is used as Reader.Pause.
 func (t *Type) Restore(dst []byte, m *rdb.Module, pause func(work int)) ([]byte, error) {
 	r := Reader{Version: m.Version, Pause: pause, fields: m.Fields}
 	value, err := t.Load(dst, &r)
@@ -53,7 +54,7 @@ func (t *Type) Restore(dst []byte, m *rdb.Module, pause func(work int)) ([]byte,
 	return value, nil
 }
 
-// Writer collects the fields of a value.
+// Writer collects a value's fields.
 type Writer struct{ m rdb.Module }
 
 // Uint writes a number.
@@ -66,15 +67,15 @@ func (w *Writer) Double(f float64) {
 	w.m.Fields = append(w.m.Fields, rdb.ModuleField{Form: rdb.ModuleDouble, Number: math.Float64bits(f)})
 }
 
-// Bytes writes a string. It keeps b without copying it.
+// Bytes writes a string. It retains b without copying it.
 func (w *Writer) Bytes(b []byte) {
 	w.m.Fields = append(w.m.Fields, rdb.ModuleField{Form: rdb.ModuleString, Bytes: b})
 }
 
-// Reader returns the fields of a value. If the next field is missing or has another form, it returns zeros from then on, and the value
-// is refused whatever Load returns.
+// Reader reads a value's fields. If the next field is missing or has the wrong form, it returns zero values from then
+// on, and the value is rejected whatever Load returns.
 type Reader struct {
-	Version int // of the fields
+	Version int // encoding version of the fields
 
 	// Pause is Keyspace.Pause for a RESTORE that runs in slices. Otherwise it is nil.
 	Pause func(work int)
@@ -89,7 +90,7 @@ func (r *Reader) Uint() uint64 { return r.next(rdb.ModuleUint).Number }
 // Double reads a floating point number.
 func (r *Reader) Double() float64 { return math.Float64frombits(r.next(rdb.ModuleDouble).Number) }
 
-// Bytes reads a string, which the caller must not change.
+// Bytes reads a string, which the caller must not modify.
 func (r *Reader) Bytes() []byte { return r.next(rdb.ModuleString).Bytes }
 
 func (r *Reader) next(form rdb.ModuleForm) (f rdb.ModuleField) {
