@@ -6,25 +6,27 @@ import (
 )
 
 const (
-	// A prefix is public, and so has a Row, once so many keys have shared it, of which the sample had publicNames.
+	// A prefix becomes public, and so gets its own Row, once publicKeys keys share it and at least publicNames of them
+	// were sampled.
 	publicKeys  = 50
 	publicNames = 8
-	// A public prefix that the samples lack keeps its Row for so many calls of learn, if the table has room.
+	// A public prefix that is missing from the samples keeps its Row for keptRounds calls to learn, if the table has
+	// room.
 	keptRounds = 1000
 )
 
-// Census has the figures of each prefix. Several owners of keys supply its samples.
+// Census holds statistics for each prefix. Its samples come from several owners of keys.
 type Census struct {
 	owners   []ownerSample
 	table    *Table
-	classes  []class // by their numbers in table
-	retired  []Row   // the public prefixes that have left table, the oldest first
+	classes  []class // indexed by class number in table
+	retired  []Row   // public prefixes that were dropped from table, oldest first
 	patterns patternSizes
 }
 
 type ownerSample struct {
 	Sample[Size]
-	fresh bool // the Census has not learned from it
+	fresh bool // the Census has not learned from this sample yet
 }
 
 type class struct {
@@ -32,16 +34,16 @@ type class struct {
 	name   string
 	public bool
 	group  int // see Smallness.Group
-	absent int // the calls of learn since the last one that found the prefix
+	absent int // calls to learn since the prefix was last found
 }
 
-// NewCensus returns a Census without keys.
+// NewCensus returns an empty Census.
 func NewCensus(owners int) *Census {
 	return &Census{owners: make([]ownerSample, owners), classes: make([]class, 1)}
 }
 
-// Renew replaces the sample of an owner by the names that fill adds. It also takes up to so many names from events, so
-// that it finds prefixes whose keys are missing or short-lived.
+// Renew replaces an owner's sample with the key names that fill adds. It also takes up to the given number of names
+// from events, in order to find prefixes whose keys are missing or short-lived.
 func (c *Census) Renew(owner int, fill func(*Sample[Size]), events *Sample[Counts], names int) {
 	own := &c.owners[owner]
 	own.Reset()
@@ -52,7 +54,8 @@ func (c *Census) Renew(owner int, fill func(*Sample[Size]), events *Sample[Count
 			names--
 		}
 	}
-	// Learning takes a millisecond, so it waits for half of the names, unless the other owners are slower.
+	// Learning takes a millisecond, so wait until half of all names are fresh, or until this owner renews twice because
+	// the others are slower.
 	again, fresh, all := own.fresh, 0, 0
 	own.fresh = true
 	for _, o := range c.owners {
@@ -66,7 +69,7 @@ func (c *Census) Renew(owner int, fill func(*Sample[Size]), events *Sample[Count
 	}
 }
 
-// Count adds some events to the figures.
+// Count adds events to the statistics.
 func (c *Census) Count(events *Sample[Counts]) {
 	for name, counts := range events.all {
 		c.classes[c.table.Find(name)].Counts.add(counts)
@@ -81,7 +84,7 @@ func (c *Census) ResetCounts() {
 	}
 }
 
-// learn renews the classes and their sizes from the samples.
+// learn recomputes the classes and their sizes from the samples.
 func (c *Census) learn() {
 	all := 0
 	for _, o := range c.owners {
@@ -116,7 +119,7 @@ func (c *Census) learn() {
 	}
 }
 
-// sharing returns how many of some sorted names begin with a prefix.
+// sharing returns how many of the sorted names start with prefix.
 func sharing(names [][]byte, prefix string) (n int) {
 	start := []byte(prefix)
 	first, _ := slices.BinarySearchFunc(names, start, bytes.Compare)
@@ -126,8 +129,8 @@ func sharing(names [][]byte, prefix string) (n int) {
 	return n
 }
 
-// setPrefixes replaces the table. The counts of a class that ends pass to the class that gets its keys, unless
-// they have had a Row.
+// setPrefixes replaces the table. When a class is dropped, its counts pass to the class that inherits its keys, unless
+// it was public.
 func (c *Census) setPrefixes(prefixes []string) {
 	old := c.classes
 	slices.SortStableFunc(old, func(a, b class) int { return a.absent - b.absent })

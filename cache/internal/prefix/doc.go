@@ -1,4 +1,4 @@
-// Package prefix learns from a sample of key names which kinds of keys an application has.
+// Package prefix infers an application's kinds of keys from a sample of key names.
 //
 //	table := prefix.Learn(names)
 //	class := table.Find(key)
@@ -10,17 +10,18 @@
 //	wp:3:posts:17                              wp:3:posts:
 //	rate:10.0.3.7                              rate:
 //
-// A key belongs to the class of its longest prefix, or else to the class Rest.
+// A key belongs to the class of its longest prefix, or to the class Rest if it has none.
 //
-// A [Census] learns again and again, and keeps the figures of each prefix. They come from a [Sample] of the keys, and
-// from the reads and removals that a [Pace] selects. Its [Smallness] tells eviction which prefixes to spare, and
-// which to rate apart.
+// A [Census] relearns the prefixes continually, and keeps statistics for each one. The statistics come from a [Sample]
+// of the keys, and from the reads and removals that a [Pace] selects. Its [Smallness] tells the eviction policy which
+// prefixes to protect, and which to score separately.
 //
 // # Design
 //
-// The package is a core. Its caller supplies the samples, and a wrong table never decides a result.
+// The package is a core: it has no goroutines, clocks or I/O. Its caller supplies the samples, and a wrong table never
+// determines a command's result.
 //
-// A cut at the first colon would see one class in most frameworks, because they put the name of the application first.
-// Patterns such as user:*:cart tell more kinds apart, but each name must be read to its end. So only Smallness uses
-// them, within large prefixes (pattern.go).
+// Splitting at the first colon would find only one class in most frameworks, because they put the application's name
+// first. Patterns such as user:*:cart distinguish more kinds, but require reading each name to its end. So only
+// Smallness uses them, within large prefixes (pattern.go).
 package prefix

@@ -1,13 +1,14 @@
 package prefix
 
-// Groups is the number of results of Smallness.Group.
+// Groups is the number of distinct values that Smallness.Group returns.
 const Groups = 6
 
-// Group returns a number that a key shares only with those of its prefix, if that is among the largest. All other keys
-// have 0. A prefix keeps its number while it can, because eviction learns what each number means.
+// Group returns a key's group number. Each of the largest prefixes has its own number, and all other keys get 0. A
+// prefix keeps its number for as long as possible, because the eviction policy learns what each number means.
 func (s *Smallness) Group(key []byte) int { return int(s.groups[s.table.Find(key)]) }
 
-// regroup gives groups to the largest prefixes. One that has a group loses it only to one that is twice as large.
+// regroup assigns groups to the largest prefixes. A prefix loses its group only to one that is more than twice as
+// large.
 func (c *Census) regroup() {
 	var holders [Groups]*class
 	for i := range c.classes {

@@ -7,27 +7,28 @@ import (
 )
 
 const (
-	// leastKeys is the number of different names that a class needs in the sample.
+	// minKeys is the number of distinct sampled names that a class needs.
 	leastKeys = 4
-	// A prefix continues behind an id, such as the number of a site, only if that id is one of about so many.
+	// A prefix extends past an ID, such as a site number, only if there are no more than about fewIDs such IDs.
 	fewIDs = 16
-	// Names are free text, such as search terms, if they continue with more than fewWords words and many fit none.
+	// Names are treated as free text, such as search terms, if they continue with more than fewWords different words
+	// and many names match none of them.
 	fewWords = 8
 
-	wordDigits = 2 // a word has at most so many digits, as in v12 or i18n
+	wordDigits = 2 // maximum digits in a word, as in v12 or i18n
 )
 
-// Learn returns the prefixes of a sample of some hundred to a few thousand key names. It neither changes nor keeps
-// them.
+// Learn returns the prefixes in a sample of a few hundred to a few thousand key names. It neither modifies nor retains
+// the names.
 func Learn(keys [][]byte) *Table { return newTable(prefixesOf(distinct(slices.Clone(keys)))) }
 
-// distinct sorts names in place, and removes the repeated ones.
+// distinct sorts names in place and removes duplicates.
 func distinct(names [][]byte) [][]byte {
 	slices.SortFunc(names, bytes.Compare)
 	return slices.CompactFunc(names, bytes.Equal)
 }
 
-// prefixesOf returns the prefixes of a result of distinct.
+// prefixesOf returns the prefixes in a sorted list of distinct names.
 func prefixesOf(sorted [][]byte) []string {
 	root := group{keys: len(sorted)}
 	root.divide(sorted, 0)
@@ -40,15 +41,15 @@ func prefixesOf(sorted [][]byte) []string {
 	return names
 }
 
-// group stands for the sampled keys that begin with a name.
+// group represents the sampled keys that start with name.
 type group struct {
 	name   []byte
 	keys   int
 	longer []*group
 }
 
-// divide finds the longer prefixes of some sorted keys of the group. They differ from its other keys at the byte from,
-// or earlier.
+// divide finds the longer prefixes in a sorted subset of the group's keys. The subset differs from the group's other
+// keys at or before byte from.
 func (g *group) divide(keys [][]byte, from int) {
 	if len(keys) < leastKeys {
 		return
@@ -82,7 +83,7 @@ func sharedBytes(a, b []byte) (n int) {
 	return n
 }
 
-// prefixEnd returns the end of the last word within the shared bytes of the keys, including its separator.
+// prefixEnd returns the end of the last word in the keys' shared bytes, including its separator.
 func prefixEnd(keys [][]byte, from, shared int) int {
 	name := keys[0][:shared]
 	start := tokenStart(name, shared)
@@ -90,8 +91,8 @@ func prefixEnd(keys [][]byte, from, shared int) int {
 	for end < shared && isLetter(name[end]) {
 		end++
 	}
-	// No separator follows these letters, so they may begin an id. But ids differ again at each byte, and hardly ever
-	// do many of them continue with a digit.
+	// No separator follows these letters, so they could be the start of an ID. But IDs diverge again at every byte, and
+	// it is very rare for many of them to continue with a digit.
 	numbered := len(keys) >= 2*fewIDs && digitAt(keys[0], end) && digitAt(keys[len(keys)-1], end)
 	if end-start >= 3 && end-from >= 2 || end > start && numbered {
 		return end
@@ -108,7 +109,7 @@ func prefixEnd(keys [][]byte, from, shared int) int {
 	return 0
 }
 
-// tokenStart returns where the letters and digits before end begin.
+// tokenStart returns the start of the run of letters and digits that ends at end.
 func tokenStart(name []byte, end int) int {
 	for end > 0 && !isSeparator(name[end-1]) {
 		end--
@@ -116,7 +117,7 @@ func tokenStart(name []byte, end int) int {
 	return end
 }
 
-// tokenAt returns the letters and digits around a position, or the next ones if it lies between separators.
+// tokenAt returns the run of letters and digits around position at, or the next run if at lies between separators.
 func tokenAt(name []byte, at int) []byte {
 	start := tokenStart(name, at)
 	for start < len(name) && isSeparator(name[start]) {
@@ -142,21 +143,21 @@ func isLetter(b byte) bool            { return b|0x20-'a' < 26 || b >= 0x80 }
 func isSeparator(b byte) bool         { return !isLetter(b) && b-'0' > 9 }
 func digitAt(name []byte, i int) bool { return i < len(name) && name[i]-'0' <= 9 }
 
-// candidate is a prefix. If there are too many, those with the highest ranks become classes.
+// candidate is a possible prefix. If there are too many, the highest-ranked ones become classes.
 type candidate struct {
 	name []byte
 	rank float64
 }
 
-// collect appends the prefixes of the group. Its longer prefixes divide its share of the table equally, so that a kind
-// with many subdivisions does not displace a small kind beside it. all is the size of the sample.
+// collect appends the group's prefixes. Its longer prefixes split its share of the table equally, so that a kind of key
+// with many subdivisions doesn't displace a small sibling. all is the sample size.
 func (g *group) collect(found []candidate, share float64, all int) []candidate {
 	if len(g.longer) > fewWords && g.ownKeys() > g.keys/4 {
 		g.longer = slices.DeleteFunc(g.longer, func(l *group) bool {
 			return !isSeparator(l.name[len(l.name)-1]) && l.keys*fewIDs < g.keys
 		})
 	}
-	// With very many longer prefixes, the group takes the keys of those for which the table has no room.
+	// With very many longer prefixes, the group itself is needed to hold the keys of those that don't fit in the table.
 	if len(g.name) > 0 && (g.ownKeys() >= leastKeys || len(g.longer) > fewIDs) {
 		found = append(found, candidate{g.name, share + float64(g.keys)/float64(all)})
 	}

@@ -6,27 +6,28 @@ import (
 	"slices"
 )
 
-// pattern stands for the keys of a class that have the same words behind the prefix, whatever ids lie between them.
-// It tells user:17:session from user:17:profile, and also the prefixes for which the Table has no room or too few keys.
+// pattern represents the keys in a class that have the same words after the prefix, ignoring any IDs between them. It
+// distinguishes user:17:session from user:17:profile, and also distinguishes prefixes that didn't fit in the Table or
+// had too few keys.
 type pattern struct {
 	class uint32
-	words uint32 // their hash, or rareWords
+	words uint32 // hash of the words, or rareWords
 }
 
-// rareWords stands for all patterns with fewer than leastKeys sampled names. They count as one, because in free text
-// each name has a pattern of its own, and each would seem small.
+// rareWords represents all patterns with fewer than minKeys sampled names. They are merged because in free text every
+// name has its own pattern, and each would look small.
 const rareWords = 0
 
-// pattern returns the pattern of a key of a class. It does not allocate.
+// pattern returns the pattern of a key in the given class. It does not allocate.
 func (t *Table) pattern(class int, key []byte) pattern {
-	const basis, prime = 2166136261, 16777619 // of FNV-1a
+	const basis, prime = 2166136261, 16777619 // FNV-1a parameters
 	rest, words := key[len(t.Name(class)):min(len(key), keptBytes)], uint32(basis)
 	for i := 0; i < len(rest); i++ {
 		start, kinds := i, uint8(0)
 		for ; i < len(rest) && byteKinds[rest[i]] != 0; i++ {
 			kinds |= byteKinds[rest[i]]
 		}
-		if kinds&^hexLetter == otherLetter { // a part of a UUID may have only letters
+		if kinds&^hexLetter == otherLetter { // ignore tokens with only hex letters, which may be part of a UUID
 			for _, b := range rest[start:i] {
 				words = (words ^ uint32(b)) * prime
 			}
@@ -37,7 +38,8 @@ func (t *Table) pattern(class int, key []byte) pattern {
 
 const digit, hexLetter, otherLetter = 1, 2, 4
 
-// byteKinds has the kind of each byte, or 0 for a separator. Comparisons would be mispredicted throughout a random id.
+// byteKinds maps each byte to its kind, or to 0 for a separator. Using comparisons would cause branch mispredictions
+// throughout a random ID.
 var byteKinds = func() (kinds [256]uint8) {
 	for i := range kinds {
 		switch b := byte(i); {
@@ -52,7 +54,7 @@ var byteKinds = func() (kinds [256]uint8) {
 	return kinds
 }()
 
-// patternSizes has the sampled names and the evictable bytes of each pattern.
+// patternSizes holds the number of sampled names and the evictable bytes for each pattern.
 type patternSizes map[pattern]patternSize
 
 type patternSize struct {
@@ -64,14 +66,15 @@ func (s patternSizes) add(p pattern, bytes float64) {
 	s[p] = patternSize{s[p].names + 1, s[p].bytes + bytes}
 }
 
-// sorted returns the patterns in a fixed order.
+// sorted returns the patterns in a deterministic order.
 func (s patternSizes) sorted() []pattern {
 	return slices.SortedFunc(maps.Keys(s), func(a, b pattern) int {
 		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.words, b.words))
 	})
 }
 
-// mergeRare replaces the rare patterns of each of so many classes by one, which also stands for the unsampled ones.
+// mergeRare merges each class's rare patterns into one, which also represents the patterns that were not sampled.
+// classes is the number of classes.
 func (s patternSizes) mergeRare(classes int) {
 	rare := make([]float64, classes)
 	for _, p := range s.sorted() {

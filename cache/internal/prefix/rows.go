@@ -5,21 +5,22 @@ import (
 	"slices"
 )
 
-// mostRetired limits the prefixes that keep their counts outside the table. Beyond it, the counts of the oldest one
-// pass to Rest.
+// maxRetired limits the number of prefixes whose counts are kept outside the table. At the limit, the oldest one's
+// counts are added to Rest.
 const mostRetired = 1024
 
-// Row has the figures of the keys that begin with a prefix, and with that of no longer Row.
+// Row holds the statistics for the keys that start with Prefix, excluding those that match a longer prefix with its own
+// Row.
 type Row struct {
 	Prefix string
 	Figures
 }
 
-// Rows returns the prefixes that many keys share, and Rest, with the most bytes first. It leaves out empty rows. The
-// Counts of a prefix never fall, because monitoring would take that for a restart.
+// Rows returns Rest and the prefixes that many keys share, largest first by bytes. It omits empty rows. A prefix's
+// Counts never decrease, because monitoring systems would interpret that as a restart.
 func (c *Census) Rows() []Row { return c.RowsFor(func(string) bool { return true }) }
 
-// RowsFor is Rows for a reader who may see only some prefixes. Rest also has the figures of the others.
+// RowsFor is like Rows, for a user who may see only some prefixes. The others are included in Rest.
 func (c *Census) RowsFor(visible func(prefix string) bool) []Row {
 	if slices.ContainsFunc(c.owners, func(o ownerSample) bool { return o.fresh }) {
 		c.learn()
@@ -30,7 +31,7 @@ func (c *Census) RowsFor(visible func(prefix string) bool) []Row {
 			all = append(all, row)
 		}
 	}
-	// In a changing order, a sum of floats could fall by its last digit.
+	// If the order varied, a floating-point sum could decrease in its last digit.
 	slices.SortFunc(all, func(a, b Row) int { return cmp.Compare(a.Prefix, b.Prefix) })
 	rows := make([]Row, 1)
 	for _, row := range all {
@@ -46,8 +47,8 @@ func (c *Census) RowsFor(visible func(prefix string) bool) []Row {
 	return rows
 }
 
-// publicRows returns a row for each class. That of a class which is not public is empty, and a shorter prefix has its
-// figures. Its counts move there for good, because a reader has then seen them there.
+// publicRows returns a row for each class. The row for a non-public class is empty, and its statistics are included in
+// a shorter prefix's row. Its counts move there permanently, because a user has then seen them there.
 func (c *Census) publicRows() []Row {
 	rows := make([]Row, len(c.classes))
 	for i := range c.classes {
@@ -66,7 +67,7 @@ func (c *Census) publicRows() []Row {
 	return rows
 }
 
-// retire keeps the counts of a public class that has left the table, in case it returns.
+// retire saves the counts of a public class that was dropped from the table, in case it returns.
 func (c *Census) retire(k class) {
 	if len(c.retired) == mostRetired {
 		c.classes[Rest].Counts.add(c.retired[0].Counts)
@@ -75,7 +76,7 @@ func (c *Census) retire(k class) {
 	c.retired = append(c.retired, Row{k.name, Figures{Counts: k.Counts}})
 }
 
-// reinstate gives the retired prefixes that are in the table again their rows and their counts.
+// reinstate restores the rows and counts of retired prefixes that are back in the table.
 func (c *Census) reinstate() {
 	kept := c.retired[:0]
 	for _, row := range c.retired {

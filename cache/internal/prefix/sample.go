@@ -1,16 +1,16 @@
 package prefix
 
-// Figures describes the keys of a prefix, or those for which one sampled name stands.
+// Figures holds statistics for a prefix's keys, or for the keys that one sampled name represents.
 type Figures struct {
 	Size
 	Counts
 }
 
-// Size has the figures of the present keys.
+// Size holds statistics about the keys that currently exist.
 type Size struct {
 	Keys, Bytes    float64
 	EvictableBytes float64 // the part of Bytes that the policy may evict
-	SavedBytes     float64 // that they would take more without compression
+	SavedBytes     float64 // memory saved by compression
 }
 
 func (s *Size) add(more Size) {
@@ -20,11 +20,11 @@ func (s *Size) add(more Size) {
 	s.EvictableBytes += more.EvictableBytes
 }
 
-// Counts has the figures that only grow.
+// Counts holds the cumulative counters.
 type Counts struct {
 	Hits, Misses        int64
 	Evictions, Expiries int64
-	IdleSeconds         float64 // for which the evicted keys had been unused, in sum
+	IdleSeconds         float64 // total idle time of the evicted keys
 }
 
 func (c *Counts) add(more Counts) {
@@ -35,14 +35,15 @@ func (c *Counts) add(more Counts) {
 	c.IdleSeconds += more.IdleSeconds
 }
 
-// Sample is a list of key names, each with the figures for which it stands. The zero value is empty.
+// Sample is a list of key names, each with the statistics that it represents. The zero value is an empty list.
 type Sample[F Size | Counts] struct {
 	text    []byte
-	ends    []int32 // of the names in text
+	ends    []int32 // end offset of each name in text
 	figures []F
 }
 
-// keptBytes limits a name in a Sample. It exceeds MaxBytes, so that keys with the longest prefix still differ.
+// keptBytes limits the length of a name in a Sample. It exceeds MaxBytes so that keys with the longest possible prefix
+// are still distinct.
 const keptBytes = MaxBytes + 64
 
 // Add adds a copy of a name.
@@ -54,10 +55,10 @@ func (s *Sample[F]) Add(name []byte, figures F) {
 // Len returns the number of names.
 func (s *Sample[F]) Len() int { return len(s.ends) }
 
-// Reset removes all names, and keeps their memory.
+// Reset removes all names, but keeps the memory for reuse.
 func (s *Sample[F]) Reset() { s.text, s.ends, s.figures = s.text[:0], s.ends[:0], s.figures[:0] }
 
-// all visits the names in their order.
+// all visits the names in order.
 func (s *Sample[F]) all(visit func(name []byte, figures F) bool) {
 	from := int32(0)
 	for i, end := range s.ends {
@@ -68,24 +69,25 @@ func (s *Sample[F]) all(visit func(name []byte, figures F) bool) {
 	}
 }
 
-// longestGap limits the mean number of events for which a Pace takes one.
+// longestGap limits the mean number of events per event that a Pace samples.
 const longestGap = 256
 
-// Pace selects a sample of a series of events. It takes all of them while they are rare, and ever fewer in a rush. The
-// gaps are random, because clients repeat their commands in fixed patterns. The zero value takes the first event.
+// Pace is an adaptive sampler for a stream of events. It samples every event while they are rare, and progressively
+// fewer under load. The gaps are random, because clients repeat their commands in fixed patterns. The zero value
+// samples the first event.
 type Pace struct {
-	left, skipped int32 // of the events before the next one that it takes
-	taken         int32 // lately
+	left, skipped int32 // events left to skip before the next sample, and the whole gap
+	taken         int32 // number of recent samples
 	random        uint32
 }
 
-// Due counts an event, and reports whether the caller must Take it.
+// Due counts an event, and reports whether the caller must sample it by calling Take.
 func (p *Pace) Due() bool {
 	p.left--
 	return p.left < 0
 }
 
-// Take returns the number of events for which the present one stands. The mean gap grows by 1 in each so many calls.
+// Take returns how many events the current one represents. The mean gap grows by 1 for every calls samples.
 func (p *Pace) Take(calls int) (events int64) {
 	events = int64(p.skipped) + 1
 	p.taken = min(p.taken+1, int32(longestGap*calls))
@@ -95,5 +97,5 @@ func (p *Pace) Take(calls int) (events int64) {
 	return events
 }
 
-// Relax halves the gaps. The owner calls it at regular times.
+// Relax halves the gaps. The owner calls it at regular intervals.
 func (p *Pace) Relax() { p.taken /= 2 }

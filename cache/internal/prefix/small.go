@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// A prefix is small if it takes a tenth of the memory at most, and a fifth together with all smaller ones. Beyond these
-// parts it is ever less so. With a sharp limit, a prefix would grow while eviction spares it, and then lose most of its
-// keys at once. The limits also allow for the error of the sample.
+// A prefix is small if it uses at most a tenth of the memory, and at most a fifth together with all smaller prefixes.
+// Beyond those fractions, its smallness fades gradually. With a sharp cutoff, a prefix would grow while eviction
+// protects it, and then lose most of its keys at once. The limits also allow for sampling error.
 const (
 	smallPart, largePart = 0.11, 0.16
 	smallSum, largeSum   = 0.21, 0.28
 )
 
-// Smallness tells which keys belong to prefixes or patterns that take little memory. It never changes.
+// Smallness says which keys belong to prefixes or patterns that use little memory. It is immutable.
 type Smallness struct {
 	table    *Table
 	degrees  [MaxClasses]float32
@@ -21,7 +21,7 @@ type Smallness struct {
 	patterns map[pattern]float32
 }
 
-// Of returns 1 for a key of a small prefix or pattern, 0 if both are large, or a degree in between.
+// Of returns 1 for a key with a small prefix or pattern, 0 if both are large, or a value in between.
 func (s *Smallness) Of(key []byte) float32 {
 	class := s.table.Find(key)
 	if s.degrees[class] == 1 {
@@ -34,7 +34,7 @@ func (s *Smallness) Of(key []byte) float32 {
 	return max(degree, s.degrees[class])
 }
 
-// Smallness rates the prefixes by their evictable part of so much memory.
+// Smallness rates the prefixes by their evictable bytes as a fraction of memory.
 func (c *Census) Smallness(memory int64) *Smallness {
 	s, order := &Smallness{table: c.table}, make([]int, len(c.classes))
 	for i := range order {
@@ -52,14 +52,14 @@ func (c *Census) Smallness(memory int64) *Smallness {
 	return s
 }
 
-// ratePatterns rates the patterns within the prefixes that are not small, the smallest first. Together they may take
-// as much memory as one small prefix. This limit is separate, so that they never displace such a prefix.
+// ratePatterns rates the patterns within prefixes that are not small, smallest first. Together they may use as much
+// memory as one small prefix. They have a separate limit so that they never displace a small prefix.
 func (s *Smallness) ratePatterns(c *Census, memory int64) {
 	s.patterns = make(map[pattern]float32, len(c.patterns))
 	var order []pattern
 	for _, p := range c.patterns.sorted() {
 		s.patterns[p] = 0
-		// The main pattern of a prefix has been rated with it.
+		// A prefix's main pattern was already rated along with the prefix.
 		if s.degrees[p.class] < 1 && 2*c.patterns[p].bytes < c.classes[p.class].EvictableBytes {
 			order = append(order, p)
 		}

@@ -8,19 +8,20 @@ import (
 const (
 	// Rest is the class of the keys that have none of the prefixes. Its name is empty.
 	Rest = 0
-	// MaxClasses limits the classes of a Table. The keys of further prefixes belong to a shorter one, or to Rest.
+	// MaxClasses limits the number of classes in a Table. Keys with any further prefix belong to a shorter prefix, or
+	// to Rest.
 	MaxClasses = 48
-	// MaxBytes limits the length of a prefix. Learn ignores the further bytes of a name.
+	// MaxBytes limits the length of a prefix. Learn ignores the rest of a name.
 	MaxBytes = 128
 )
 
-// Table assigns each key to a class. It never changes. A nil Table has only the class Rest.
+// Table assigns each key to a class. It is immutable. A nil Table has only the class Rest.
 type Table struct {
-	names   []string          // sorted, so the name of Rest is the first
-	shorter [MaxClasses]uint8 // for each class, the one with the longest name that its own name begins with
+	names   []string          // sorted, so Rest's empty name comes first
+	shorter [MaxClasses]uint8 // for each class, the class whose name is its longest proper prefix
 }
 
-// newTable returns a table with these distinct prefixes, and with Rest.
+// newTable returns a table with Rest and the given prefixes, which must be distinct.
 func newTable(prefixes []string) *Table {
 	t := &Table{names: append([]string{""}, prefixes...)}
 	slices.Sort(t.names)
@@ -42,7 +43,7 @@ func (t *Table) Len() int {
 	return len(t.names)
 }
 
-// Name returns the prefix of a class.
+// Name returns a class's prefix.
 func (t *Table) Name(class int) string {
 	if t == nil {
 		return ""
@@ -50,7 +51,7 @@ func (t *Table) Name(class int) string {
 	return t.names[class]
 }
 
-// Find returns the class of a key. It does not allocate.
+// Find returns a key's class. It does not allocate.
 func (t *Table) Find(key []byte) int {
 	class, end := Rest, t.Len()
 	for end-class > 1 {
@@ -60,7 +61,7 @@ func (t *Table) Find(key []byte) int {
 			end = middle
 		}
 	}
-	// Each prefix of the key is also a prefix of the last name that sorts before the key.
+	// Any name that is a prefix of the key is also a prefix of the last name that sorts at or before the key.
 	for ; class != Rest; class = int(t.shorter[class]) {
 		if name := t.names[class]; len(name) <= len(key) && name == string(key[:len(name)]) {
 			break
