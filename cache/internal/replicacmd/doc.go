@@ -1,20 +1,21 @@
-// Package replicacmd writes the commands that repeat a change of the keyspace on a replica that runs Redis or Valkey.
+// Package replicacmd writes the commands that reproduce a keyspace change on a Redis or Valkey replica.
 //
-// A log holds commands with their time and seed. Such a replica has neither, so it needs commands whose result depends
-// only on the keys. [FormOf] says how each write is sent, and a [Writer] collects the commands for a [Sink]:
+// Duva's log holds commands along with their time and random seed. A Redis replica has neither, so it needs commands
+// whose result depends only on the keys. Each write command has a [Form] that says how it is sent, and a [Writer]
+// collects the commands for a [Sink]:
 //
 //	SET k v EX 10       SET k v PXAT 1700000010000
 //	SPOP s              SREM s b
 //	EVAL ...            MULTI, the effects of its commands, EXEC
 //
-// The replica mirrors the items that are stored, including expired ones, because it treats them as alive for the
-// commands of its master. So a write that replaces an expired item is sent as the new value.
+// The replica mirrors all stored items, including expired ones, because it treats them as live when it runs its
+// master's commands. So a write that replaces an expired item is sent as the new value.
 //
 // # Design
 //
-// The commands are those that Redis and Valkey have in common, so one stream serves both. A hash with TTLs of fields is
-// never sent with RESTORE, because their payloads differ.
+// Only commands that Redis and Valkey have in common are used, so one stream serves both. A hash with field TTLs is
+// never sent with RESTORE, because their payload formats differ.
 //
-// A write without a row in the table is sent as the values of its keys. That is always right, so a new command only
-// needs a row if its values can be large.
+// A write command that doesn't specify a Form is sent as the values of its keys. That is always correct, so a new
+// command only needs a Form if its values can be large.
 package replicacmd

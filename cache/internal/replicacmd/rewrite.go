@@ -8,9 +8,9 @@ import (
 	"duva/resp"
 )
 
-// The functions of this file take the arguments of commands that have succeeded, so they check nothing.
+// The functions in this file take the arguments of commands that have already succeeded, so they don't validate them.
 
-// Pop writes a command that may block, or may choose among keys, as a plain pop from the key that it has changed.
+// Pop writes a blocking or multi-key pop command as a plain pop from the key that it changed.
 func (w *Writer) Pop(name string, args [][]byte, key []byte) {
 	switch name {
 	case "blmove", "brpoplpush":
@@ -24,7 +24,7 @@ func (w *Writer) Pop(name string, args [][]byte, key []byte) {
 	}
 }
 
-// popMany takes the arguments "numkeys key ... end [COUNT count]".
+// popMany handles the arguments "numkeys key ... end [COUNT count]".
 func (w *Writer) popMany(args [][]byte, key []byte) {
 	keys, _ := resp.ParseInt(args[0])
 	options, name := args[1+keys:], "zpopmax"
@@ -40,7 +40,7 @@ func (w *Writer) popMany(args [][]byte, key []byte) {
 	w.Begin(name, 1+len(count)).Bytes(key).Bytes(count...)
 }
 
-// RemoveMembers writes the SREM for a reply of SPOP, which is one member or an aggregate of them.
+// RemoveMembers writes the SREM for an SPOP reply, which is a single member or an aggregate of members.
 func (w *Writer) RemoveMembers(key, reply []byte) {
 	count := int64(1)
 	if reply[0] != '$' {
@@ -52,7 +52,8 @@ func (w *Writer) RemoveMembers(key, reply []byte) {
 	w.buf = append(w.buf, reply...)
 }
 
-// NamedFields returns the fields of a command of the form Fields or FieldExpiry. They are step arguments apart.
+// NamedFields returns the hash fields in a command whose form is Fields or FieldExpiry. Every step-th element of fields
+// is a field name.
 func NamedFields(name string, args [][]byte) (fields [][]byte, step int) {
 	step = 1
 	switch name {
@@ -69,7 +70,7 @@ func NamedFields(name string, args [][]byte) (fields [][]byte, step int) {
 	return args[2:][:int(count)*step], step
 }
 
-// SetField writes the value of a field and its deadline, which may be 0.
+// SetField writes commands that set a field's value and, unless it is 0, its deadline.
 func (w *Writer) SetField(key, field, value []byte, deadline int64) {
 	w.Begin("HSET", 3).Bytes(key, field, value)
 	if deadline != 0 {
@@ -77,11 +78,12 @@ func (w *Writer) SetField(key, field, value []byte, deadline int64) {
 	}
 }
 
-// guardedExpiry is HPEXPIREAT for replicas that may not know it. A plain unknown command would make them discard its
-// whole transaction. It cannot just be left out, because the handshake of Redis 7.4, which knows it, is that of 7.0.
+// guardedExpiry wraps HPEXPIREAT in a script, for replicas that may not support it. A bare unknown command would make
+// them discard the whole transaction. We can't simply omit it, because the handshake doesn't distinguish Redis 7.4,
+// which supports it, from 7.0.
 const guardedExpiry = "redis.pcall('HPEXPIREAT',KEYS[1],ARGV[1],'FIELDS',1,ARGV[2])"
 
-// ExpireField writes the deadline of a field.
+// ExpireField writes a command that sets a field's deadline.
 func (w *Writer) ExpireField(key, field []byte, deadline int64) {
 	if w.Sink.UseFieldTTLs() {
 		w.Begin("EVAL", 5).Word(guardedExpiry).Int(1).Bytes(key).Int(deadline).Bytes(field)
@@ -90,7 +92,7 @@ func (w *Writer) ExpireField(key, field []byte, deadline int64) {
 	w.Begin("HPEXPIREAT", 5).Bytes(key).Int(deadline).Word("FIELDS").Int(1).Bytes(field)
 }
 
-// Expire writes the deadline of a key; 0 removes it.
+// Expire writes a command that sets a key's deadline, or removes it if deadline is 0.
 func (w *Writer) Expire(key []byte, deadline int64) {
 	if deadline == 0 {
 		w.Begin("PERSIST", 1).Bytes(key)

@@ -7,19 +7,19 @@ import (
 	"duva/resp"
 )
 
-// Sink receives the effects of all owners of a keyspace, which call it at the same time.
+// Sink receives the effects from all of a keyspace's owners, which call it concurrently.
 type Sink interface {
-	// Append takes complete commands and transactions, and copies them. They begin and end in database 0.
+	// Append copies a sequence of complete commands and transactions, which starts and ends in database 0.
 	Append(commands []byte)
-	// UseDatabase notes that the next commands use a database.
+	// UseDatabase records that the next commands use database db.
 	UseDatabase(db int)
-	// UseModules notes that they write a value for which Redis needs a module.
+	// UseModules records that the next commands write a value for which Redis needs a module.
 	UseModules()
-	// UseExtendedStreams notes a write of XNACK or XADD IDMP, and reports whether the replicas know these.
+	// UseExtendedStreams records a write by XNACK or XADD IDMP, and reports whether the replicas support those.
 	UseExtendedStreams() bool
-	// UseFieldTTLs notes that a field of a hash gets a TTL, and reports whether the command needs guardedExpiry.
+	// UseFieldTTLs records that a hash field is getting a TTL, and reports whether the command needs guardedExpiry.
 	UseFieldTTLs() (guarded bool)
-	// ForgetKeys notes that the replicas will delete all keys, so that earlier writes no longer matter.
+	// ForgetKeys records that the replicas will delete all keys, so earlier writes no longer matter.
 	ForgetKeys()
 }
 
@@ -27,29 +27,29 @@ const (
 	multi = "*1\r\n$5\r\nMULTI\r\n"
 	exec  = "*1\r\n$4\r\nEXEC\r\n"
 
-	flushBytes = 32 << 10  // a Writer passes its commands on at the end of the unit that reaches this length
+	flushBytes = 32 << 10  // a Writer flushes at the end of the unit that reaches this length
 	keptBytes  = 256 << 10 // a larger buffer is dropped after use
 )
 
 // Writer collects commands in units. A unit with several commands becomes a transaction.
 type Writer struct {
 	Sink Sink
-	DB   int // of the next commands
+	DB   int // the database for the next commands
 
 	buf      []byte
-	selected int  // the database at the end of buf
-	unit     int  // where the open unit begins in buf
-	commands int  // in the open unit
-	emptied  bool // one of them is FLUSHALL
+	selected int  // the database that is selected at the end of buf
+	unit     int  // offset of the open unit in buf
+	commands int  // number of commands in the open unit
+	emptied  bool // the open unit contains FLUSHALL
 }
 
 // Mark is a position in the open unit.
 type Mark struct{ length, selected, commands int }
 
-// Mark returns the present position.
+// Mark returns the current position.
 func (w *Writer) Mark() Mark { return Mark{len(w.buf), w.selected, w.commands} }
 
-// Truncate drops the commands since a mark.
+// Truncate drops the commands written since m.
 func (w *Writer) Truncate(m Mark) {
 	w.buf, w.selected, w.commands = w.buf[:m.length], m.selected, m.commands
 }
@@ -60,10 +60,10 @@ func (w *Writer) Command(args [][]byte) {
 	w.buf = resp.AppendCommand(w.buf, args...)
 }
 
-// Emptied notes that the last command deletes all keys.
+// Emptied records that the last command deletes all keys.
 func (w *Writer) Emptied() { w.emptied = true }
 
-// Begin writes the name of a command, which the given number of arguments must follow.
+// Begin writes a command's name. The caller must then write args arguments.
 func (w *Writer) Begin(name string, args int) *Writer {
 	w.next()
 	w.buf = resp.AppendArray(w.buf, 1+args)
@@ -115,7 +115,7 @@ func (w *Writer) EndUnit() {
 func (w *Writer) seal() {
 	if w.commands > 1 {
 		w.buf = append(slices.Insert(w.buf, w.unit, []byte(multi)...), exec...)
-	} else if w.emptied { // a replica may discard a transaction because of its other commands
+	} else if w.emptied { // only outside a transaction, which a replica may discard
 		w.Sink.ForgetKeys()
 		w.Sink.UseDatabase(w.selected)
 	}
