@@ -3,14 +3,14 @@ package slab
 import "slices"
 
 const (
-	fittedFrom  = 256 << 10 // bytes of a regular class from which on further records get fitted cells
-	denseFrom   = 4 << 20   // the same under maxmemory, where the free cells of further classes displace keys
-	fittedEach  = 4         // fitted classes for each regular one
+	fittedFrom  = 256 << 10 // once a regular class has this many bytes, new records get fitted cells
+	denseFrom   = 4 << 20   // the same under maxmemory, where free cells in extra classes displace keys
+	fittedEach  = 4         // fitted classes per regular class
 	pageBytes   = 8 << 10   // Go allocates large objects in multiples of this
 	largeObject = 32 << 10
 )
 
-// AllocFitted returns a cell for a record of n bytes that will probably not grow. Its memory is not zeroed.
+// AllocFitted returns a cell for a record of n bytes that is unlikely to grow. The cell is not zeroed.
 func (s *Allocator) AllocFitted(n int) Ref {
 	ci := classOf(n)
 	k := &s.classes[ci]
@@ -20,8 +20,8 @@ func (s *Allocator) AllocFitted(n int) Ref {
 	return s.allocIn(ci)
 }
 
-// fit returns the class with the smallest cells for n bytes among a regular class and its fitted ones. If these cells
-// waste much, and a fitted class is empty, that class takes the size of the record.
+// fit returns the class with the smallest cells that hold n bytes, among a regular class and its fitted classes. If
+// those cells waste too much and a fitted class is empty, that class is resized to fit the record.
 func (s *Allocator) fit(regular, n int) int {
 	if s.classes[regular].fitted == 0 {
 		s.classes[regular].fitted = len(s.classes)
@@ -55,7 +55,8 @@ func (s *Allocator) dwindles(ci uint16) bool {
 	return k.room != none && k.live*4 < k.cells
 }
 
-// refuge returns the class to which a record moves from the victim of a class. A fitted class does not grow for it.
+// refuge returns the class that receives records evacuated from a class's victim. A fitted class does not grow to take
+// them.
 func (s *Allocator) refuge(ci uint16) int {
 	k := &s.classes[ci]
 	if k.room == none {
@@ -64,22 +65,22 @@ func (s *Allocator) refuge(ci uint16) int {
 	return int(ci)
 }
 
-// chunkBytes returns the size of the next chunk of a class.
+// chunkBytes returns the size of a class's next chunk.
 func (s *Allocator) chunkBytes(ci int) int {
 	k := &s.classes[ci]
 	want, cell, tight := k.bytes, int(k.cell), s.dense || ci >= classCount
 	if k.bytes >= hugeFrom*s.Full {
-		return max(cell, min(hugeChunks*s.Full, maxCells*cell)) // so the numbers for chunks last for terabytes
+		return max(cell, min(hugeChunks*s.Full, maxCells*cell)) // so that chunk numbers last for terabytes
 	}
 	if tight {
 		want = min(want/8, max(2*largeObject, s.share/chunkPart))
 	}
 	if s.dense && ci < classCount && want < min(largeObject, s.Full) {
-		// Each owner has dozens of such classes, whose free cells fill a small cache.
+		// Each owner has dozens of such classes, and their free cells could fill a small cache.
 		switch first := s.share / firstPart; {
 		case cell > firstChunk/4 && k.victim == none:
 			return smallChunkBytes(want, min(k.bytes, s.share/pagedPart), cell)
-		case cell > firstChunk/4: // for the records of a victim, an enlarged chunk would be the next victim, without end
+		case cell > firstChunk/4: // when evacuating, an enlarged chunk would become the next victim, forever
 			return max(1, want/cell) * cell
 		case max(want, first) < firstChunk:
 			return max(1, max(want, first)/cell) * cell
@@ -92,7 +93,7 @@ func (s *Allocator) chunkBytes(ci int) int {
 	if size >= maxCells*cell {
 		return maxCells * cell // a whole number of pages
 	}
-	best := size // a chunk with some pages less may leave less unused at its end
+	best := size // a chunk that is a few pages smaller may waste less at its end
 	for less := size - pageBytes; less > max(size/2, largeObject) && best%cell > best/512; less -= pageBytes {
 		if int64(less%cell)*int64(best) < int64(best%cell)*int64(less) {
 			best = less
@@ -101,8 +102,8 @@ func (s *Allocator) chunkBytes(ci int) int {
 	return best
 }
 
-// smallChunkBytes returns a size for about want bytes. It prefers whole pages, up to most bytes, if the cells fill them
-// well. Go packs other sizes into shared spans, whose gaps took a fifth of maxmemory with 64 allocators.
+// smallChunkBytes returns a chunk size of about want bytes. It prefers whole pages, up to maxBytes, if the cells fill
+// them well. Go packs other sizes into shared spans, whose gaps used a fifth of maxmemory with 64 allocators.
 func smallChunkBytes(want, most, cell int) int {
 	for size := max(1, want/pageBytes) * pageBytes; size <= min(most, largeObject); size += pageBytes {
 		if size%cell <= size/32 {
@@ -112,10 +113,10 @@ func smallChunkBytes(want, most, cell int) int {
 	return max(1, want/cell) * cell
 }
 
-// newChunk returns the memory for a chunk with cells of a size. Instead of a large one, it may return a spare one of
-// another size.
+// newChunk returns memory for a chunk of the given size and cell size. For a large chunk, it may return a spare one of
+// a different size.
 func (s *Allocator) newChunk(size, cell int) []byte {
-	// Go would round each size in this range to that of the chunk, so it wastes no more than a new one.
+	// Go would round any size in this range up to the spare chunk's size, so reusing it wastes no more than a new one.
 	fits := func(e extent) bool { return int(e.size-e.size%e.cell) <= size && size <= int(e.size) }
 	if i := slices.IndexFunc(s.small, fits); i >= 0 {
 		return s.takeSmall(i)
@@ -126,7 +127,7 @@ func (s *Allocator) newChunk(size, cell int) []byte {
 		i = slices.IndexFunc(s.spare, func(m []byte) bool { return large(len(m)) && len(m) >= cell })
 	}
 	if i < 0 {
-		memory := slices.Grow([]byte(nil), size) // its capacity shows how Go has rounded the size
+		memory := slices.Grow([]byte(nil), size) // the capacity reveals how Go rounded the size
 		s.Allocated += cap(memory)
 		return memory[:cap(memory)]
 	}

@@ -2,8 +2,8 @@ package slab
 
 import "bytes"
 
-// Scramble moves all chunks to new memory, and overwrites the old memory. Each Ref stays valid, but no result of At
-// does. Tests call it where records may move, so that a slice which is kept too long always shows.
+// Scramble moves all chunks to new memory and overwrites the old memory. Every Ref stays valid, but slices returned by
+// At don't. Tests call it wherever records may move, so that keeping a slice for too long always causes a failure.
 func (s *Allocator) Scramble() {
 	for number, old := range s.memory {
 		if old.start != nil {

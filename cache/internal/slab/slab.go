@@ -8,39 +8,39 @@ import (
 	"unsafe"
 )
 
-// Ref is the position of a cell: the number of its chunk and, in the low bits, its index there. It is a number
-// instead of a pointer so that the garbage collector does not follow it.
+// Ref identifies a cell by its chunk number and, in the low bits, its index within the chunk. It is an integer rather
+// than a pointer so that the garbage collector does not follow it.
 type Ref uint32
 
 const (
 	unitBytes  = 8
-	firstChunk = 4 << 10   // bytes of the first chunk of a class
-	fullChunk  = 256 << 10 // bytes of a large chunk; see Allocator.Full
-	hugeChunks = 4         // a huge chunk has the size of so many large ones
-	hugeFrom   = 1024      // a class gets huge chunks when it has the size of so many large ones
+	firstChunk = 4 << 10   // size of a class's first chunk
+	fullChunk  = 256 << 10 // size of a large chunk; see Allocator.Full
+	hugeChunks = 4         // size of a huge chunk, in large chunks
+	hugeFrom   = 1024      // size, in large chunks, at which a class switches to huge chunks
 
 	indexBits = 10
-	maxCells  = 1 << indexBits        // in a chunk
-	maxChunks = 1<<(32-indexBits) - 1 // the last number is that of noRef
+	maxCells  = 1 << indexBits        // per chunk
+	maxChunks = 1<<(32-indexBits) - 1 // the last number is reserved for noRef
 
 	minCell = 16
 	MaxCell = 26 << 10 // holds a value of resp.OwnedBytes, 24 KiB, with a key of up to 2,040 bytes
 
-	// reserveChunks are kept for the commands that have been accepted when the numbers for chunks run out: room for
-	// 268 million small records. Space.Judge refuses the next commands.
+	// reserveChunks chunk numbers are reserved for commands that were already accepted when the numbers run out. That
+	// is room for 268 million small records. Space.Judge rejects later commands.
 	reserveChunks = 1 << 18
 
 	spareChunks = 4        // large empty chunks that are kept for reuse, 1 MiB at most
-	smallChunks = 32       // likewise for small ones, under maxmemory
+	smallChunks = 32       // small empty chunks that are kept for reuse under maxmemory
 	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
 )
 
-// Density says how full the cells of a class are kept. If less than Used/Of of the cells are in use and the class
-// has at least From bytes, each released cell pays for some moves of records.
+// Density says how full a class's cells are kept. If fewer than Used/Of of its cells are in use and the class has at
+// least From bytes, each released cell pays for moving a few records.
 type Density struct {
 	Used, Of int // a fraction
 	From     int // bytes
-	Moves    int // for each released cell
+	Moves    int // records moved per released cell
 }
 
 var (
@@ -48,24 +48,24 @@ var (
 	dense = Density{Used: 7, Of: 8, From: 64 << 10, Moves: 8}
 )
 
-// Allocator is the memory of one owner for records of up to MaxCell bytes. Call Init first.
+// Allocator manages one owner's memory for records of up to MaxCell bytes. Call Init before using it.
 type Allocator struct {
-	memory  []extent // by chunk number; zero: number not in use
-	chunks  []chunk  // by chunk number
-	numbers []uint32 // free chunk numbers, a stack
+	memory  []extent // indexed by chunk number; zero if the number is unused
+	chunks  []chunk  // indexed by chunk number
+	numbers []uint32 // stack of free chunk numbers
 	spare   [][]byte
-	small   []extent // further spare chunks: see keepSmall
-	classes []class  // classCount regular ones, and then the fitted ones
+	small   []extent // small spare chunks; see keepSmall
+	classes []class  // classCount regular classes, followed by the fitted ones
 
 	spareBytes int
 	smallBytes int
-	released   Ref // first released cell that waits for Settle; noRef: none
+	released   Ref // head of the list of cells waiting for Settle, or noRef
 
-	// The caller only reads these.
-	Allocated int    // bytes of all chunks, spare ones included
-	Used      int    // bytes of all cells in use
-	Live      int    // cells in use
-	Moved     uint64 // records
+	// Statistics. The caller must not modify them.
+	Allocated int    // bytes in all chunks, including spare ones
+	Used      int    // bytes in all used cells
+	Live      int    // number of cells in use
+	Moved     uint64 // number of records moved
 	Dropped   uint64 // bytes of empty chunks that were left to the garbage collector
 
 	// moves updates the item that refers to a moved record. The old cell is still readable during the call.
@@ -75,23 +75,24 @@ type Allocator struct {
 
 	// Tests lower these limits.
 	Density    Density
-	Full       int // bytes of a large chunk
+	Full       int // size of a large chunk in bytes
 	MostChunks int // see Exhausted
 }
 
-// class holds all cells of one size. Its chunks with free cells form a ring, linked by chunk.next and chunk.prev.
+// class holds all cells of one size. Its chunks that have free cells form a ring, linked by chunk.next and chunk.prev.
 type class struct {
-	cell   uint32 // bytes
-	room   int32  // the chunk in the ring from which cells are allocated; none: the ring is empty
-	victim int32  // the chunk that is being evacuated, which is not in the ring; or none
+	cell   uint32 // cell size in bytes
+	room   int32  // the chunk in the ring to allocate from, or none if the ring is empty
+	victim int32  // the chunk being evacuated, which is not in the ring, or none
 	at     uint32 // index of the next cell to evacuate
-	bytes  int    // of all chunks
-	cells  int    // in all chunks
-	live   int    // cells in use
-	fitted int    // of a regular class: the number of the first of its fitted classes; 0: it has none
+	bytes  int    // total size of its chunks
+	cells  int    // number of cells in its chunks
+	live   int    // number of cells in use
+	fitted int    // for a regular class, the index of its first fitted class, or 0
 }
 
-// extent is the memory of a chunk. Each lookup of a key reads one, so it has half the size that a slice would give it.
+// extent is a chunk's memory. Every key lookup reads one, so it is kept to half the size that it would have with a
+// slice.
 type extent struct {
 	start      *byte
 	size, cell uint32 // bytes
@@ -103,7 +104,7 @@ func (e *extent) bytes() []byte {
 
 type chunk struct {
 	next, prev int32
-	free       uint32 // index of the first free cell, + 1; 0: none
+	free       uint32 // index of the first free cell plus 1, or 0 if there is none
 	fresh      uint32 // index of the first cell that was never used
 	cells      uint32
 	live       uint32
@@ -119,17 +120,17 @@ const (
 	classCount = smallSteps + 8*7 + 5
 )
 
-// classOf returns the smallest class whose cells hold n bytes. n is at most MaxCell.
+// classOf returns the smallest class whose cells hold n bytes. n must be at most MaxCell.
 func classOf(n int) int {
 	if n <= 128 {
 		return max(0, (n+7)>>3-minCell>>3)
 	}
 	n--
-	octave := bits.Len(uint(n)) - 8 // 0: 129..256
+	octave := bits.Len(uint(n)) - 8 // 0 for sizes 129..256
 	return smallSteps + octave<<3 + n>>(octave+4) - 8
 }
 
-// cellBytes returns the size of the cells of a class.
+// cellBytes returns a class's cell size.
 func cellBytes(class int) int {
 	if class < smallSteps {
 		return minCell + class<<3
@@ -147,14 +148,14 @@ func (s *Allocator) Suits(r Ref, n int) bool {
 	return n <= size && size <= CellFor(n)
 }
 
-// Init prepares an Allocator. It calls moves after it has copied a record to another cell.
+// Init initializes an Allocator, which will call moves after copying a record to another cell.
 func (s *Allocator) Init(moves func(from, to Ref)) {
 	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MostChunks: maxChunks - reserveChunks}
 	s.share = unlimited
 	s.Reset()
 }
 
-// Reset frees all cells at once. Settings and counters stay.
+// Reset frees all cells at once. It preserves the settings and the cumulative counters.
 func (s *Allocator) Reset() {
 	*s = Allocator{
 		moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, released: noRef,
@@ -172,15 +173,15 @@ func (s *Allocator) At(r Ref) []byte {
 	return unsafe.Slice(e.start, e.size)[uint32(r%maxCells)*e.cell:]
 }
 
-// Size returns the bytes of a cell.
+// Size returns a cell's size in bytes.
 func (s *Allocator) Size(r Ref) int { return int(s.memory[r>>indexBits].cell) }
 
-// Chunks returns the number of chunks, and the bytes of the spare ones among them.
+// Chunks returns the number of chunks, and the total size of the spare ones among them.
 func (s *Allocator) Chunks() (n, spareBytes int) {
 	return s.Numbered() + len(s.spare) + len(s.small), s.spareBytes + s.smallBytes
 }
 
-// LimitSpare drops spare chunks until they have at most so many bytes.
+// LimitSpare drops spare chunks until their total size is at most bytes.
 func (s *Allocator) LimitSpare(bytes int) {
 	s.limitSmall(max(bytes-s.spareBytes, 0))
 	for s.spareBytes > bytes {
@@ -192,7 +193,7 @@ func (s *Allocator) LimitSpare(bytes int) {
 	}
 }
 
-// Cells returns the number of cells in use and of all cells, in the classes that have records and at least so many bytes.
+// Cells returns the number of used cells and of all cells, over the nonempty classes whose size is at least bytes.
 func (s *Allocator) Cells(bytes int) (live, all int) {
 	for _, k := range s.classes {
 		if k.live > 0 && k.bytes >= bytes {
@@ -202,21 +203,21 @@ func (s *Allocator) Cells(bytes int) (live, all int) {
 	return live, all
 }
 
-// Overhead returns the memory of the tables that describe the chunks.
+// Overhead returns the memory used by the tables that describe the chunks.
 func (s *Allocator) Overhead() int {
 	return cap(s.memory)*int(unsafe.Sizeof(extent{})) + cap(s.chunks)*int(unsafe.Sizeof(chunk{}))
 }
 
-// Exhausted reports whether the numbers for chunks are about to run out.
+// Exhausted reports whether chunk numbers are about to run out.
 func (s *Allocator) Exhausted() bool { return s.Numbered() > s.MostChunks }
 
-// Numbered returns how many numbers for chunks are in use.
+// Numbered returns how many chunk numbers are in use.
 func (s *Allocator) Numbered() int { return len(s.memory) - len(s.numbers) }
 
 // Alloc returns a cell of CellFor(n) bytes, for a record that may grow. Its memory is not zeroed.
 func (s *Allocator) Alloc(n int) Ref { return s.allocIn(classOf(n)) }
 
-// allocIn returns a cell of a class.
+// allocIn allocates a cell in class ci.
 func (s *Allocator) allocIn(ci int) Ref {
 	k := &s.classes[ci]
 	if k.room == none {
@@ -253,8 +254,8 @@ func (s *Allocator) Release(r Ref) {
 	s.released = r
 }
 
-// Settle frees all released cells and moves records if a class is too sparsely used. At this point only the items
-// may refer to cells.
+// Settle frees all released cells, and moves records if a class has become too sparse. When it is called, nothing but
+// the items may refer to cells.
 func (s *Allocator) Settle() {
 	for s.released != noRef {
 		ci := s.free()
@@ -264,8 +265,8 @@ func (s *Allocator) Settle() {
 	}
 }
 
-// Compact moves up to most records of a class that has many free cells, and reports whether there was such a class. It
-// makes up for the moves that FreeReleased has left out. No released cell may wait for Settle.
+// Compact moves up to maxMoves records in a class that has many free cells, and reports whether it found such a class.
+// It makes up for the moves that FreeReleased skipped. No released cells may be waiting for Settle.
 func (s *Allocator) Compact(most int) (found bool) {
 	for ci := range s.classes {
 		k := &s.classes[ci]
@@ -277,7 +278,8 @@ func (s *Allocator) Compact(most int) (found bool) {
 			victim = s.emptiest(k)
 		}
 		leaves := s.dwindles(uint16(ci)) || ci >= classCount && k.victim != none
-		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) { // the other chunks have room for its records
+		// Evacuate if the class is dwindling, or if its other chunks have room for the victim's records.
+		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
 			s.evacuate(uint16(ci), most)
 			return true
 		}
@@ -285,24 +287,24 @@ func (s *Allocator) Compact(most int) (found bool) {
 	return false
 }
 
-// Unsettled reports whether released cells wait for Settle.
+// Unsettled reports whether any released cells are waiting for Settle.
 func (s *Allocator) Unsettled() bool { return s.released != noRef }
 
-// FreeReleased is Settle that moves no records, for those that may be released next.
+// FreeReleased is like Settle, but moves no records. Use it when more records may be released soon.
 func (s *Allocator) FreeReleased() {
 	for s.Unsettled() {
 		s.free()
 	}
 }
 
-// free makes the cell that was released last available again. It returns the class of the cell.
+// free makes the most recently released cell available again, and returns its class.
 func (s *Allocator) free() (ci uint16) {
 	r := s.released
 	s.released = Ref(binary.LittleEndian.Uint32(s.At(r)))
 	return s.drop(r)
 }
 
-// SetDense sets the limits of fragmentation for a server with maxmemory, or for one without: see the package.
+// SetDense selects the fragmentation limits for a server with maxmemory (on) or without it. See the package comment.
 func (s *Allocator) SetDense(on bool) {
 	s.dense, s.Density = on, loose
 	if on {
@@ -310,7 +312,7 @@ func (s *Allocator) SetDense(on bool) {
 	}
 }
 
-// drop adds a cell without a record to the free cells of its chunk.
+// drop adds an unused cell to its chunk's free list.
 func (s *Allocator) drop(r Ref) (ci uint16) {
 	number := int32(r >> indexBits)
 	c := &s.chunks[number]
@@ -357,8 +359,8 @@ func (s *Allocator) grow(ci int) {
 	s.list(k, number)
 }
 
-// empty handles a chunk that has no cells in use any more. It keeps the last chunk of a regular class if it is small.
-// Otherwise it removes the chunk from the class.
+// empty handles a chunk whose last cell has been freed. It keeps the chunk if it is small and the last one in a regular
+// class, and otherwise removes it from the class.
 func (s *Allocator) empty(number int32) {
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
@@ -379,13 +381,13 @@ func (s *Allocator) empty(number int32) {
 	// In a full cache, a class of stable size keeps losing its newest chunk and needing it again.
 	if size > s.Full/2 || c.cells == maxCells || s.share != unlimited && size > largeObject {
 		if len(s.spare) == spareChunks {
-			s.LimitSpare(s.spareBytes - len(s.spare[0])) // perhaps no class can use the oldest one
+			s.LimitSpare(s.spareBytes - len(s.spare[0])) // the oldest one may be unusable by any class
 		}
 		s.spareBytes += size
 		s.spare = append(s.spare, s.memory[number].bytes())
 		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))
 	} else if most := min(s.Full, s.share/smallPart); s.share != unlimited && size <= min(largeObject, most/4) {
-		// In a full cache, the classes with few records gain and lose chunks all the time.
+		// In a full cache, classes with few records constantly gain and lose chunks.
 		s.keepSmall(s.memory[number], most)
 	} else {
 		s.Allocated -= size
@@ -397,7 +399,7 @@ func (s *Allocator) empty(number int32) {
 	k.cells -= int(c.cells)
 }
 
-// keepSmall adds a small chunk to the spare ones. The oldest small ones are dropped beyond so many bytes.
+// keepSmall adds a small chunk to the spares, and drops the oldest small spares that exceed maxBytes.
 func (s *Allocator) keepSmall(memory extent, most int) {
 	s.small = append(s.small, memory)
 	s.smallBytes += int(memory.size)
@@ -419,8 +421,8 @@ func (s *Allocator) takeSmall(i int) []byte {
 	return memory
 }
 
-// list adds a chunk to the ring, in front. So the next cells come from the chunk where a cell has just been freed,
-// which is nearly full.
+// list adds a chunk to the front of the ring. The next cells therefore come from the chunk in which a cell was just
+// freed, which is nearly full.
 func (s *Allocator) list(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = true
@@ -449,9 +451,9 @@ func (s *Allocator) unlist(k *class, number int32) {
 	}
 }
 
-const victimLooks = 16 // number of chunks to compare for the emptiest one
+const victimLooks = 16 // number of chunks that emptiest compares
 
-// evacuate moves up to most records from the victim to other chunks of its class. A move takes 0.1 to 0.4 us, or 2
+// evacuate moves up to maxMoves records from the victim to other chunks of its class. A move takes 0.1 to 0.4 us, or 2
 // us for the largest cells. Overwriting a value causes no moves as long as its size stays in the same class.
 func (s *Allocator) evacuate(ci uint16, most int) {
 	k := &s.classes[ci]
@@ -465,7 +467,7 @@ func (s *Allocator) evacuate(ci uint16, most int) {
 		k.victim = victim
 		s.unlist(k, k.victim)
 		k.at = 0
-		if s.chunks[victim].live == 0 { // empty kept it as the last chunk of its class, but now there are others
+		if s.chunks[victim].live == 0 { // it was kept as its class's last chunk, but now there are others
 			s.empty(victim)
 			return
 		}
@@ -488,13 +490,13 @@ func (s *Allocator) evacuate(ci uint16, most int) {
 		s.Moved++
 		moves++
 		if k.victim == none {
-			return // that was the last record of the victim
+			return // that was the victim's last record
 		}
 	}
 }
 
-// emptiest returns the chunk with the smallest part of its cells in use, out of the last few in the ring. It never
-// returns the chunk from which cells are allocated.
+// emptiest returns the chunk with the lowest fraction of used cells among the last few in the ring. It never returns
+// the chunk that cells are being allocated from.
 func (s *Allocator) emptiest(k *class) int32 {
 	if k.room == none {
 		return none
