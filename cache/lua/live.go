@@ -50,7 +50,7 @@ func (s *State) charge(n int) error {
 	return nil
 }
 
-// chargePermanent is like charge, but for bytes that no walk can find, and that are therefore never refunded.
+// chargeForGood is like charge, but for bytes that no walk can find, and that are therefore never refunded.
 func (s *State) chargeForGood(n int) error {
 	err := s.charge(n)
 	s.limit -= int64(n)

@@ -44,10 +44,10 @@ const (
 
 // Limits on the search for an Operand. If one is exceeded, the operand may be anything.
 const (
-	mostForms  = 64
-	mostPieces = 16      // pieces per form
-	mostDepth  = 100     // nesting of expressions, variables and callers
-	mostFuel   = 200_000 // total search steps for the whole program
+	maxForms       = 64
+	maxPieces      = 16      // pieces per form
+	maxSearchDepth = 100     // nesting of expressions, variables and callers
+	maxFuel        = 200_000 // total search steps for the whole program
 )
 
 var anything = Operand{{{From: FromAnywhere}}}
@@ -60,7 +60,7 @@ func (o Operand) or(other Operand) Operand {
 			o = append(o, form)
 		}
 	}
-	if len(o) > mostForms {
+	if len(o) > maxForms {
 		return anything
 	}
 	return o
@@ -70,7 +70,7 @@ func (o Operand) or(other Operand) Operand {
 func (o Operand) then(right Operand) (joined Operand) {
 	for _, a := range o {
 		for _, b := range right {
-			if len(a)+len(b) > mostPieces || len(joined) == mostForms {
+			if len(a)+len(b) > maxPieces || len(joined) == maxForms {
 				return anything
 			}
 			joined = append(joined, slices.Concat(a, b))
@@ -80,7 +80,7 @@ func (o Operand) then(right Operand) (joined Operand) {
 }
 
 // Count returns the minimum number of arguments, and whether there may be more.
-func (s Site) Count() (least int, more bool) {
+func (s Site) Count() (fixed int, more bool) {
 	if endsOpen(s.arguments) {
 		return len(s.arguments) - 1, true
 	}
@@ -98,15 +98,15 @@ func (s Site) operand(i int, later bool) (o Operand) {
 	if !s.w.enter() {
 		return anything
 	}
-	least, more := s.Count()
-	if i < least && !later {
+	fixed, more := s.Count()
+	if i < fixed && !later {
 		return s.w.operand(s.arguments[i])
 	}
-	for ; i < least; i++ {
+	for ; i < fixed; i++ {
 		o = o.or(s.w.operand(s.arguments[i]))
 	}
 	if more {
-		o = o.or(s.spread(s.arguments[least], i-least, later))
+		o = o.or(s.spread(s.arguments[fixed], i-fixed, later))
 	}
 	return o
 }
@@ -134,7 +134,7 @@ func (s Site) spread(last expression, i int, later bool) Operand {
 func (w *outliner) enter() bool {
 	w.depth++
 	w.fuel--
-	return w.depth <= mostDepth && w.fuel > 0
+	return w.depth <= maxSearchDepth && w.fuel > 0
 }
 
 func (w *outliner) leave() { w.depth-- }

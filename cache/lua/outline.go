@@ -27,7 +27,7 @@ const (
 
 // Examine returns the outline of a script or library that is known to compile. table is as in [Calls].
 func Examine(text, table string, library bool) Outline {
-	w := &outliner{tables: strings.Fields(table), flows: map[*variable]*flow{}, fuel: mostFuel}
+	w := &outliner{tables: strings.Fields(table), flows: map[*variable]*flow{}, fuel: maxFuel}
 	w.routines, w.results = map[*functionNode]*flow{}, map[*call]*flow{}
 	w.keys.list, w.argv.list = FromKeys, FromArguments
 	tree, err := parse("", text)
@@ -41,7 +41,7 @@ func Examine(text, table string, library bool) Outline {
 	if w.opaque {
 		w.sites = append(w.sites, w.unknownSite())
 	}
-	o := Outline{Sites: w.sites, Loops: w.loops, Linear: !w.repeats && w.joins <= mostJoins}
+	o := Outline{Sites: w.sites, Loops: w.loops, Linear: !w.repeats && w.joins <= maxJoins}
 	if library {
 		o.Calls, o.Complete = libraryCalls(tree, table)
 	} else {
@@ -62,7 +62,7 @@ func (w *outliner) returns(site *Site) bool {
 
 // maxJoins is the maximum number of concatenations in a linear program. It is limited because each one may double a
 // string's length.
-const mostJoins = 12
+const maxJoins = 12
 
 // outliner walks a syntax tree once, and records how each variable is used. Operands are derived from that afterwards.
 type outliner struct {

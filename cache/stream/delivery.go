@@ -154,8 +154,8 @@ func (s *Stream) EachOldest(g Group, f func(Pending) bool) {
 }
 
 const (
-	timeBits         = 43 // enough until the year 2248
-	mostOrderedGroup = 1<<(kindAt-timeBits) - 1
+	timeBits        = 43 // enough until the year 2248
+	maxOrderedGroup = 1<<(kindAt-timeBits) - 1
 )
 
 // keyTime clamps a time to the range that delivery keys can hold. Only an RDB file can contain a time outside it.
@@ -163,8 +163,8 @@ func keyTime(time int64) uint64 { return uint64(min(max(time, 0), 1<<timeBits-1)
 
 // deliveryKey returns a pending entry's key in the index by delivery time. The key's name ends with the id.
 func deliveryKey(group uint32, time int64, id ID) (k key) {
-	k.k = kindDelivery | uint64(min(group, mostOrderedGroup))<<timeBits
-	if group < mostOrderedGroup {
+	k.k = kindDelivery | uint64(min(group, maxOrderedGroup))<<timeBits
+	if group < maxOrderedGroup {
 		k.k |= keyTime(time)
 	} else {
 		k.k |= uint64(group)

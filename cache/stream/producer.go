@@ -224,8 +224,8 @@ func (s *Stream) dropOldest(d *Idempotence, p *producer) {
 
 // expire forgets up to limit of a producer's oldest messages, for as long as they have expired. It returns how many it
 // forgot.
-func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, most int64) (n int64) {
-	for ; n < most && p.count > 0 && d.expired(s.oldest(p).Ms, now); n++ {
+func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, limit int64) (n int64) {
+	for ; n < limit && p.count > 0 && d.expired(s.oldest(p).Ms, now); n++ {
 		s.dropOldest(d, p)
 	}
 	s.setProducer(d, name, *p)

@@ -13,8 +13,8 @@ import (
 // order of the changes. So without [Set.AllowBare], a set only stays bare while [Set.AddByHash] receives the members in
 // order, as it does from a snapshot. [Set.AddKeys] can then build exactly that tree.
 const (
-	fewestBare = 8   // members; with fewer, the keys take little memory
-	mostBare   = 128 // members; a larger set gets keys
+	minBare    = 8   // members; with fewer, the keys take little memory
+	maxBare    = 128 // members; a larger set gets keys
 	bareLeaves = 4   // a set larger than this many leaves gets keys, because every change copies the value
 )
 
@@ -42,7 +42,7 @@ func (t *Container) findBare(p *path, k uint64, member []byte) (found bool) {
 // addBare adds a member with hash k if the set is bare or can become bare. If done is false, the set has keys, and the
 // caller must still add the member. byHash is true if the caller is AddByHash.
 func (m *Set) addBare(k uint64, member []byte, byHash bool) (added, done bool) {
-	if m.root != 0 || !m.Bare() && m.size < fewestBare {
+	if m.root != 0 || !m.Bare() && m.size < minBare {
 		return false, false
 	}
 	var p path
@@ -53,7 +53,7 @@ func (m *Set) addBare(k uint64, member []byte, byHash bool) (added, done bool) {
 	keys := m.width * m.size
 	size := used(m.run) - keys + cost(0, len(member))
 	allowed := m.mayBeBare || byHash && p[0].i == m.size
-	if !allowed || m.size >= mostBare || size > bareLeaves*m.s.leaf {
+	if !allowed || m.size >= maxBare || size > bareLeaves*m.s.leaf {
 		m.AddKeys()
 		return false, false
 	}

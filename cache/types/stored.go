@@ -98,8 +98,8 @@ func hasFieldBefore(leaf []byte, i int, field []byte) bool {
 // leaf. The list must be empty or large.
 func (l *List) AppendLeaf(b []byte) (Leaf, bool) {
 	valid := checkLeaf(b, 0, func(_ int, e []byte) bool {
-		const longestNumber = len("-9223372036854775808")
-		isText := len(e) > longestNumber && e[0] < packedMark
+		const maxNumberLength = len("-9223372036854775808")
+		isText := len(e) > maxNumberLength && e[0] < packedMark
 		return isText || bytes.Equal(e, l.entry(unpack(&l.s.number, e))) // Search needs the canonical encoding
 	})
 	if !valid {

@@ -120,7 +120,7 @@ type addition struct {
 
 // parseAddition parses the arguments of XADD or XTRIM, and returns an error message or "". If legacy is set, it only
 // accepts the options of feature level 3.
-func parseAddition(args [][]byte, adds, legacy bool) (a addition, fault string) {
+func parseAddition(args [][]byte, adds, legacy bool) (a addition, errText string) {
 	i, chosen, ok := 2, false, false
 options:
 	for ; i < len(args); i++ {
@@ -168,8 +168,8 @@ options:
 				option, values = "IDMPAUTO", 1
 			}
 			a.newOption = cmp.Or(a.newOption, option)
-			if fault = a.message.parse(args[i+1:][:values]); fault != "" {
-				return a, fault
+			if errText = a.message.parse(args[i+1:][:values]); errText != "" {
+				return a, errText
 			}
 			i += values
 		case adds:
@@ -228,9 +228,9 @@ func (c *Call) trimStream(o *openedStream, a *addition) int64 {
 }
 
 func XAdd(c *Call) {
-	a, fault := parseAddition(c.Args, true, c.Legacy)
-	if fault != "" {
-		c.Reply.Error(fault)
+	a, errText := parseAddition(c.Args, true, c.Legacy)
+	if errText != "" {
+		c.Reply.Error(errText)
 		return
 	}
 	if n := len(c.Args) - a.fieldsAt; n < 2 || n%2 == 1 {
@@ -254,16 +254,16 @@ func XAdd(c *Call) {
 		if m.name == nil {
 			m.name = stream.NameOf(fields, c.Memory(0))
 		}
-		if c.repeats(o, m) {
+		if c.replyIfDuplicate(o, m) {
 			return
 		}
 	}
-	id, fault := a.next(c, o.Last)
-	if fault != "" {
+	id, errText := a.next(c, o.Last)
+	if errText != "" {
 		if m.producer != nil {
-			c.closeUnheard(o, 0) // replyIfDuplicate may have forgotten expired names
+			c.closeSilently(o, 0) // replyIfDuplicate may have forgotten expired names
 		}
-		c.Reply.Error(fault)
+		c.Reply.Error(errText)
 		return
 	}
 	if !o.exists {
@@ -287,7 +287,7 @@ func XAdd(c *Call) {
 }
 
 // next returns the new entry's id, or an error message. last is the highest id so far.
-func (a *addition) next(c *Call, last stream.ID) (id stream.ID, fault string) {
+func (a *addition) next(c *Call, last stream.ID) (id stream.ID, errText string) {
 	after, more := last.Next()
 	switch {
 	case !more:
@@ -308,9 +308,9 @@ func (a *addition) next(c *Call, last stream.ID) (id stream.ID, fault string) {
 }
 
 func XTrim(c *Call) {
-	a, fault := parseAddition(c.Args, false, c.Legacy)
-	if fault != "" {
-		c.Reply.Error(fault)
+	a, errText := parseAddition(c.Args, false, c.Legacy)
+	if errText != "" {
+		c.Reply.Error(errText)
 		return
 	}
 	o, ok := c.openStream(0)

@@ -7,7 +7,7 @@ import (
 	"duva/cache/stream"
 )
 
-const errMostPending = "OOM a stream cannot have more than %d pending entries: acknowledge some, or ask for fewer"
+const errMaxPending = "OOM a stream cannot have more than %d pending entries: acknowledge some, or ask for fewer"
 
 // fitsPending reports whether a stream has room for n more pending entries.
 func (c *Call) fitsPending(o *openedStream, n int64) bool {
@@ -22,7 +22,7 @@ func (c *Call) fitsPending(o *openedStream, n int64) bool {
 func (c *Call) needPending(o *openedStream, n int64) bool {
 	fits := c.fitsPending(o, n)
 	if !fits {
-		c.Reply.Error(fmt.Sprintf(errMostPending, c.MostPending))
+		c.Reply.Error(fmt.Sprintf(errMaxPending, c.MostPending))
 	}
 	return fits
 }
@@ -36,7 +36,7 @@ const (
 // needDelivery is like needPending, for the new entries that XREADGROUP would deliver with this count. Without Rations,
 // it also reserves their memory.
 func (c *Call) needDelivery(g *openedGroup, count int64) bool {
-	most := min(count, g.Length) * int64(c.Keys) // the command may list the same key several times
+	limit := min(count, g.Length) * int64(c.Keys) // the command may list the same key several times
 	first, more := g.group.Last.Next()
 	if more && c.Bounded && !c.Rations {
 		n := int64(0)
@@ -48,10 +48,10 @@ func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 			return false
 		}
 	}
-	if !more || c.fitsPending(g.openedStream, most) {
+	if !more || c.fitsPending(g.openedStream, limit) {
 		return true
 	}
-	return c.needPending(g.openedStream, min(most, g.Count(first, stream.MaxID)))
+	return c.needPending(g.openedStream, min(limit, g.Count(first, stream.MaxID)))
 }
 
 // ration returns how many entries XREADGROUP may deliver. If a consumer were rejected, it would keep asking for the

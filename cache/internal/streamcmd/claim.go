@@ -28,7 +28,7 @@ type release struct {
 }
 
 // parseRelease parses the arguments of XNACK, and returns an error message or "".
-func parseRelease(args [][]byte) (r release, fault string) {
+func parseRelease(args [][]byte) (r release, errText string) {
 	r.count, r.silent = -1, module.Is(args[0], "silent")
 	if module.Is(args[0], "fatal") {
 		r.count = math.MaxInt64
@@ -38,8 +38,8 @@ func parseRelease(args [][]byte) (r release, fault string) {
 	for args = args[1:]; len(args) > 0; {
 		switch arg, more := args[0], len(args) > 1; {
 		case more && module.Is(arg, "ids"):
-			if r.ids, args, fault = cutIDs(args, errNackCount, errNackTooFew); fault != "" {
-				return r, fault
+			if r.ids, args, errText = cutIDs(args, errNackCount, errNackTooFew); errText != "" {
+				return r, errText
 			}
 		case more && module.Is(arg, "retrycount"):
 			n, ok := resp.ParseInt(args[1])
@@ -71,9 +71,9 @@ func XNack(c *Call) {
 		appendNoGroup(c, noSuchGroup, 0, c.Args[2])
 		return
 	}
-	r, fault := parseRelease(c.Args[3:])
-	if fault != "" {
-		c.Reply.Error(fault)
+	r, errText := parseRelease(c.Args[3:])
+	if errText != "" {
+		c.Reply.Error(errText)
 		return
 	}
 	var few [8]stream.ID

@@ -35,7 +35,7 @@ func referencesOf(arg []byte) (how stream.References, ok bool) {
 }
 
 // cutIDs parses "IDS count id ..." at the start of args. errText is invalid, tooFew or "".
-func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, fault string) {
+func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, errText string) {
 	switch n, ok := resp.ParseInt(args[1]); {
 	case !ok || n < 1:
 		return nil, nil, invalid
@@ -56,18 +56,18 @@ type deletion struct {
 // reply is already complete, because the options are invalid or the stream or group was not found.
 func (d *deletion) begin(c *Call, ids []stream.ID, args [][]byte, found bool) (all []stream.ID, ok bool) {
 	var named [][]byte
-	fault := ""
-	for chosen := false; len(args) > 0 && fault == ""; {
+	errText := ""
+	for chosen := false; len(args) > 0 && errText == ""; {
 		if option, is := referencesOf(args[0]); is && !chosen {
 			d.how, chosen, args = option, true, args[1:]
 		} else if len(args) > 1 && module.Is(args[0], "ids") {
-			named, args, fault = cutIDs(args, errIDCount, errTooFewIDs)
+			named, args, errText = cutIDs(args, errIDCount, errTooFewIDs)
 		} else {
-			fault = module.ErrSyntax
+			errText = module.ErrSyntax
 		}
 	}
-	if fault != "" || named == nil {
-		c.Reply.Error(cmp.Or(fault, errMissingIDs))
+	if errText != "" || named == nil {
+		c.Reply.Error(cmp.Or(errText, errMissingIDs))
 		return nil, false
 	}
 	if !found {

@@ -173,9 +173,9 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	if !fresh && !o.claims {
 		return false
 	}
-	most := math.MaxInt
+	limit := math.MaxInt
 	if last {
-		most = c.Most()
+		limit = c.Most()
 	}
 	start := c.Reply.Mark()
 	c.beginStream(g.key)
@@ -188,7 +188,7 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	if first, _ := g.group.Last.Next(); fresh && int64(claimed) < o.count {
 		ration := c.ration(o)
 		g.Range(first, stream.MaxID, false, func(e *stream.Entry) bool {
-			if ids = append(ids, e.ID); c.Reply.Len() < most {
+			if ids = append(ids, e.ID); c.Reply.Len() < limit {
 				rest.appendEntry(c.Reply, e)
 				encoded++
 			}

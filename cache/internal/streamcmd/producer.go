@@ -32,7 +32,7 @@ type message struct {
 }
 
 // parse parses the option's values, and returns an error message or "".
-func (m *message) parse(values [][]byte) (fault string) {
+func (m *message) parse(values [][]byte) (errText string) {
 	auto := len(values) == 1
 	switch {
 	case m.producer != nil:
@@ -52,19 +52,19 @@ func (m *message) parse(values [][]byte) (fault string) {
 
 // replyIfDuplicate reports whether the stream has already seen the message. If so, it replies with the earlier entry's
 // id.
-func (c *Call) repeats(o *openedStream, m *message) bool {
+func (c *Call) replyIfDuplicate(o *openedStream, m *message) bool {
 	c.Spend(module.NodeWork)
 	id, known := o.Recall(m.producer, m.name, c.Now)
 	if known {
 		o.CountDuplicate()
-		c.closeUnheard(o, 1)
+		c.closeSilently(o, 1)
 		appendStreamID(c.Reply, id)
 	}
 	return known
 }
 
 // closeSilently is like closeStream, but doesn't notify any clients.
-func (c *Call) closeUnheard(o *openedStream, n int) {
+func (c *Call) closeSilently(o *openedStream, n int) {
 	o.quiet, o.event = true, module.NoEvent
 	c.closeStream(o, n)
 }
@@ -99,20 +99,20 @@ func XCfgSet(c *Call) {
 	if w != o.Window() {
 		o.SetWindow(w)
 		c.sendExtended()
-		c.closeUnheard(o, 1)
+		c.closeSilently(o, 1)
 	}
 	c.Reply.OK()
 }
 
 // parseWindowLimit parses the value of an XCFGSET option into n, which is 0 unless the option was already given. If the
 // value is invalid, it appends an error to the reply.
-func parseWindowLimit(c *Call, arg []byte, n *int64, option string, most int64, unit string) (ok bool) {
+func parseWindowLimit(c *Call, arg []byte, n *int64, option string, limit int64, unit string) (ok bool) {
 	if *n != 0 {
 		c.Reply.Error("ERR " + option + " specified multiple times")
 		return false
 	}
-	if *n, ok = c.Integer(arg); ok && (*n < 1 || *n > most) {
-		c.Reply.Error(fmt.Sprintf("ERR %s must be between 1 and %d %s", option, most, unit))
+	if *n, ok = c.Integer(arg); ok && (*n < 1 || *n > limit) {
+		c.Reply.Error(fmt.Sprintf("ERR %s must be between 1 and %d %s", option, limit, unit))
 		return false
 	}
 	return ok
@@ -152,5 +152,5 @@ func XIdmpRecord(c *Call) {
 	default:
 		c.Reply.Error(ErrOtherEntry)
 	}
-	c.closeUnheard(o, changes) // Recall may have forgotten expired names
+	c.closeSilently(o, changes) // Recall may have forgotten expired names
 }

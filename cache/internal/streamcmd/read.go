@@ -68,7 +68,7 @@ func (q *entryRange) appendEntry(r *resp.Reply, e *stream.Entry) {
 }
 
 // append appends entries until the reply is limit bytes long, and returns how many it appended.
-func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) {
+func (q *entryRange) append(r *resp.Reply, st *stream.Stream, limit int) (n int) {
 	if q.left == 0 {
 		return 0
 	}
@@ -77,7 +77,7 @@ func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) 
 		q.appendEntry(r, e)
 		q.left--
 		n++
-		if q.left == 0 || r.Len() < most {
+		if q.left == 0 || r.Len() < limit {
 			return q.left > 0
 		}
 		if q.back {
@@ -91,22 +91,22 @@ func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) 
 }
 
 // encode appends the next part of a long reply: see module.Containers.Remain.
-func (q *entryRange) encode(r *resp.Reply, v *types.Container, most int) (done bool) {
+func (q *entryRange) encode(r *resp.Reply, v *types.Container, limit int) (done bool) {
 	st, _ := stream.Open(v, nil)
-	q.append(r, &st, most)
+	q.append(r, &st, limit)
 	return q.left == 0
 }
 
 // appendRange appends an array of entries from the stream that was read last. last means that nothing follows them in
 // the reply, so the rest of a long reply can be encoded later.
 func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
-	most := math.MaxInt
+	limit := math.MaxInt
 	if last {
-		most = c.Most()
+		limit = c.Most()
 	}
 	from, all := c.Reply.Mark(), q.left
-	n := int64(q.append(c.Reply, st, most))
-	if n < all && c.Reply.Len() >= most {
+	n := int64(q.append(c.Reply, st, limit))
+	if n < all && c.Reply.Len() >= limit {
 		q.left = min(q.left, st.Count(q.from, q.to))
 	} else {
 		q.left = 0
@@ -123,7 +123,7 @@ func XRevRange(c *Call) { entriesBetween(c, true) }
 
 // parseInterval parses the ids at both ends of a range. An id with the prefix "(" is exclusive.
 func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
-	parse := func(arg []byte, seq uint64, beside func(stream.ID) (stream.ID, bool), fault string) (id stream.ID, ok bool) {
+	parse := func(arg []byte, seq uint64, beside func(stream.ID) (stream.ID, bool), errText string) (id stream.ID, ok bool) {
 		excluded := len(arg) > 1 && arg[0] == '('
 		if excluded {
 			arg = arg[1:]
@@ -134,7 +134,7 @@ func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
 		}
 		if excluded {
 			if id, ok = beside(id); !ok {
-				c.Reply.Error(fault)
+				c.Reply.Error(errText)
 			}
 		}
 		return id, ok

@@ -32,7 +32,7 @@ func (c *Call) noEntries(o *reading) {
 
 // Ready reports whether a blocked call can be served because of the given key. If errText is not empty, it is the error
 // to send to the client.
-func (c *Call) Ready(key int) (ready bool, fault string) {
+func (c *Call) Ready(key int) (ready bool, errText string) {
 	if !c.wakes(key) {
 		return false, ""
 	}
