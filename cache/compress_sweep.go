@@ -101,7 +101,7 @@ func (it item) compressInSlices(d *dictcodec.Dictionary) {
 		it.compressWith(d)
 	} else if value, maxLen := it.beginCompression(d); value != nil {
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
-		st.compression.long = &longValue{name, dictcodec.Job{Dictionary: d, Value: bytes.Clone(value), Most: maxLen}}
+		st.compression.long = &longValue{name, dictcodec.Job{Dictionary: d, Value: bytes.Clone(value), MaxLen: maxLen}}
 		st.dropped += uint64(len(value))
 	}
 }

@@ -17,14 +17,14 @@ var keyLengths = map[string]int{".trace": 4, ".long": 8}
 // ReadTrace reads up to maxRequests requests from a file, whose name determines the format (see keyLengths). Any other
 // file is text with one request per line, in the form "key", "key bytes" or "time key bytes". The first request for a
 // key determines its size, which defaults to 1.
-func ReadTrace(name string, file io.Reader, most int) (Workload, error) {
+func ReadTrace(name string, file io.Reader, maxRequests int) (Workload, error) {
 	w, numbers := Workload{Name: name}, map[string]int{}
 	requests, parse := bufio.NewScanner(file), parseLine
 	if length := keyLengths[path.Ext(name)]; length != 0 {
 		requests.Split(fixedLength(length))
 		parse = func(key string) (string, int, error) { return key, 1, nil }
 	}
-	for n := 1; len(w.Keys) < most && requests.Scan(); n++ {
+	for n := 1; len(w.Keys) < maxRequests && requests.Scan(); n++ {
 		key, size, err := parse(requests.Text())
 		if err != nil {
 			return w, fmt.Errorf("%s, line %d: %w", name, n, err)

@@ -33,7 +33,7 @@ func (d *Dictionary) Decode(buffer, src []byte) (value []byte, ok bool) {
 }
 
 // decode is like Decode, but fails if the compressed value takes more than maxLen bytes of src.
-func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool) {
+func (d *Dictionary) decode(buffer, src []byte, maxLen int) (value []byte, ok bool) {
 	end := uint(len(buffer) - Slack)
 	at, bit := copyShort(d, buffer, src, 0, 0)
 	for at < end {
@@ -56,7 +56,7 @@ func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool
 		}
 		at, bit = copyShort(d, buffer, src, at, bit)
 	}
-	return buffer[:at:at], at == end && bit <= 8*uint(most)
+	return buffer[:at:at], at == end && bit <= 8*uint(maxLen)
 }
 
 // copyShortPortable decodes symbols until it reaches one longer than Slack or gets near the end of a buffer. It makes

@@ -79,7 +79,7 @@ func TestEncodeKeepsToItsLimit(t *testing.T) {
 func TestAJobCompressesInSlicesOfAnySize(t *testing.T) {
 	value := slices.Concat(append(records(1000, 9), randomBytes(1, 999))...)
 	run := func(slice, most int) (compressed []byte) {
-		e, j := new(Encoder), Job{Dictionary: trained(), Value: value, Most: most}
+		e, j := new(Encoder), Job{Dictionary: trained(), Value: value, MaxLen: most}
 		for done := false; !done; {
 			compressed, done = e.Continue(&j, slice)
 		}

@@ -24,7 +24,7 @@ const (
 	lengthSymbols = shortMatch - shortestMatch + 3
 	sources       = 4 // the text, and three ranges of distances
 	firstPhrase   = byteSymbols + sources*lengthSymbols
-	mostPhrases   = 1024
+	maxPhrases    = 1024
 	phraseBits    = 13 // log2 of the size of the phrase hash table
 )
 
@@ -64,8 +64,8 @@ func (p phrase) slot() uint64  { return hash(uint64(p)) >> (64 - phraseBits) }
 // newDictionary returns a dictionary that can find matches in the given pieces of samples. It has no phrases or codes
 // yet.
 func newDictionary(pieces []byte) *Dictionary {
-	d := &Dictionary{symbols: make([]symbol, firstPhrase, firstPhrase+mostPhrases)}
-	d.text = make([]byte, byteSymbols, byteSymbols+len(pieces)+2*mostPhrases+Slack)
+	d := &Dictionary{symbols: make([]symbol, firstPhrase, firstPhrase+maxPhrases)}
+	d.text = make([]byte, byteSymbols, byteSymbols+len(pieces)+2*maxPhrases+Slack)
 	for i := range d.text {
 		d.text[i] = byte(i)
 	}

@@ -158,7 +158,7 @@ func (d WithEdits) Check(src []byte, rawLength int) (edited []byte, ok bool) {
 
 // EncodeRest is like Encode, for a value whose first unchanged bytes are the same as in old. It reuses the symbols for
 // those bytes. The result is newly allocated.
-func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, most int) (compressed []byte, ok bool) {
+func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, maxLen int) (compressed []byte, ok bool) {
 	// Re-encode the last few symbols, because a longer match may now start there.
 	d, kept := old.Dictionary, max(unchanged-shortMatch, 0)
 	c := d.seek(old.Compressed, cursor{}, max(kept-math.MaxUint16, 0))
@@ -175,5 +175,5 @@ func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, most int) 
 	out := make([]byte, w.length()+2*(len(value)-c.at)+8) // see Continue
 	copy(out, old.Compressed[:w.bytes])
 	compressed = out[:e.write(d, value, c.at, out, w).length()]
-	return compressed, len(compressed) <= most && e.verify(d, compressed, value)
+	return compressed, len(compressed) <= maxLen && e.verify(d, compressed, value)
 }

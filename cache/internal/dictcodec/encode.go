@@ -44,8 +44,8 @@ type Encoder struct {
 // Encode returns the compressed form of a value, which is valid until the next call. It returns false if the result
 // would be longer than maxLen. A bug in the codec would silently corrupt data, so Encode also decodes the result, and
 // returns false unless it matches the value.
-func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
-	if compressed, ok = e.encode(d, value, most); !ok {
+func (e *Encoder) Encode(d *Dictionary, value []byte, maxLen int) (compressed []byte, ok bool) {
+	if compressed, ok = e.encode(d, value, maxLen); !ok {
 		return nil, false
 	}
 	return compressed, e.verify(d, compressed, value)
@@ -68,7 +68,7 @@ func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
 type Job struct {
 	Dictionary *Dictionary
 	Value      []byte
-	Most       int
+	MaxLen     int
 
 	out []byte
 	w   bitWriter
@@ -79,7 +79,7 @@ type Job struct {
 // failed.
 func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
 	switch {
-	case j.w.length() > j.Most:
+	case j.w.length() > j.MaxLen:
 		return nil, true
 	case j.at < len(j.Value):
 		end := min(j.at+n, len(j.Value))
@@ -105,14 +105,14 @@ func reuse(kept *[]byte, n int) []byte {
 	return (*kept)[:n]
 }
 
-func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
-	n := most + 8
+func (e *Encoder) encode(d *Dictionary, value []byte, maxLen int) (compressed []byte, ok bool) {
+	n := maxLen + 8
 	if !e.borrows(n) {
-		return e.encodeInto(reuse(&e.out, n), d, value, most)
+		return e.encodeInto(reuse(&e.out, n), d, value, maxLen)
 	}
 	out := e.Pool.Make(n)[:n]
 	defer e.Pool.Free(out)
-	if compressed, ok = e.encodeInto(out, d, value, most); !ok {
+	if compressed, ok = e.encodeInto(out, d, value, maxLen); !ok {
 		return nil, false
 	}
 	if len(compressed) >= pooledFrom {
@@ -122,9 +122,9 @@ func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []by
 	return e.out, true
 }
 
-func (e *Encoder) encodeInto(out []byte, d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+func (e *Encoder) encodeInto(out []byte, d *Dictionary, value []byte, maxLen int) (compressed []byte, ok bool) {
 	length := e.write(d, value, 0, out, bitWriter{}).length()
-	return out[:min(length, most)], length <= most
+	return out[:min(length, maxLen)], length <= maxLen
 }
 
 // write appends the symbols for value[at:]. It stops when out has fewer than 8 bytes left.
@@ -278,13 +278,13 @@ func (d *Dictionary) extendBack(m match, value []byte, start int) match {
 
 // common returns the length of the common prefix of a and b, up to longestMatch.
 func common(a, b []byte) (n int) {
-	most := min(len(a), len(b), longestMatch)
-	for ; n+8 <= most; n += 8 {
+	limit := min(len(a), len(b), longestMatch)
+	for ; n+8 <= limit; n += 8 {
 		if differ := load(a, n) ^ load(b, n); differ != 0 {
 			return n + bits.TrailingZeros64(differ)>>3
 		}
 	}
-	for n < most && a[n] == b[n] {
+	for n < limit && a[n] == b[n] {
 		n++
 	}
 	return n

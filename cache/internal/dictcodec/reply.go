@@ -8,11 +8,11 @@ func (d *Dictionary) Pack(value []byte) []byte {
 	if !Promising(value) {
 		return value
 	}
-	length, most := len(value), len(value)*3/4
+	length, maxLen := len(value), len(value)*3/4
 	value = slices.Grow(value, 2*(length+Slack))
 	spare := value[length:cap(value)]
 	e := Encoder{out: spare[:0:length], check: spare[length:]}
-	if packed, ok := e.Encode(d, value, most); ok {
+	if packed, ok := e.Encode(d, value, maxLen); ok {
 		return append(value, packed...)
 	}
 	return value

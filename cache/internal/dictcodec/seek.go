@@ -21,8 +21,8 @@ const (
 	indexBits = 8 * IndexedBytes
 	skewBits  = 6
 
-	searchWork       = 16 // an index search takes as long as reading this many symbols
-	leastBitsPerByte = 24 // Seek usually reads at least this many bits per result byte
+	searchWork     = 16 // an index search takes as long as reading this many symbols
+	minBitsPerByte = 24 // Seek usually reads at least this many bits per result byte
 )
 
 // cursor is the position of a symbol.
@@ -102,7 +102,7 @@ func (x Index) before(at int) cursor {
 func (v *Value) Seek(to []byte, at int, x Index) (ok bool) {
 	if end := min(at+len(to), v.Length); at < end {
 		s := seeker{v, x, int(x.before(end-1).bit)/2 + 2*indexBits}
-		if (end-at)*leastBitsPerByte > s.bits || !s.read(to[:end-at], at) {
+		if (end-at)*minBitsPerByte > s.bits || !s.read(to[:end-at], at) {
 			return false
 		}
 	}

@@ -26,7 +26,7 @@ func Parse(b []byte) (*Dictionary, error) {
 	count := int(binary.LittleEndian.Uint16(b))
 	phrasesAt := 2 + firstPhrase + count
 	textAt := phrasesAt + 4*count
-	if count > mostPhrases || textAt > len(b) || byteSymbols+len(b)-textAt+2*count > MaxText {
+	if count > maxPhrases || textAt > len(b) || byteSymbols+len(b)-textAt+2*count > MaxText {
 		return nil, fmt.Errorf("a dictionary of %d bytes cannot have %d phrases", len(b), count)
 	}
 	lengths := b[2:phrasesAt]

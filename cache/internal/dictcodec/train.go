@@ -12,7 +12,7 @@ import (
 func Train(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
 	forText, forCodes := divide(samples)
-	return t.complete(t.selectPieces(forText, min(size, MaxText-2*mostPhrases)-byteSymbols), forCodes)
+	return t.complete(t.selectPieces(forText, min(size, MaxText-2*maxPhrases)-byteSymbols), forCodes)
 }
 
 // Shortened returns a dictionary that uses only the first size bytes of d's text, which are the most useful. samples
@@ -134,7 +134,7 @@ func (g *grams) bestPiece(from, to int) (at int) {
 const (
 	pairGain  = 1
 	matchGain = 3
-	leastGain = 2 * matchGain
+	minGain   = 2 * matchGain
 )
 
 // choosePhrases assigns symbols to the most frequent matches and byte pairs.
@@ -152,13 +152,13 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 		}
 		t.did(2 * len(sample))
 	}
-	maps.DeleteFunc(gains, func(_ phrase, gain int) bool { return gain < leastGain })
+	maps.DeleteFunc(gains, func(_ phrase, gain int) bool { return gain < minGain })
 	byGain := func(a, b phrase) int {
 		t.did(8)
 		return cmp.Or(gains[b]-gains[a], cmp.Compare(a, b))
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(gains), byGain) {
-		if slot := &d.phrases[p.slot()]; *slot == 0 && len(d.symbols) < firstPhrase+mostPhrases {
+		if slot := &d.phrases[p.slot()]; *slot == 0 && len(d.symbols) < firstPhrase+maxPhrases {
 			*slot, d.symbols = uint16(len(d.symbols)), append(d.symbols, symbol{phrase: p})
 		}
 	}

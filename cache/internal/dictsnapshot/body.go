@@ -148,9 +148,9 @@ type input struct {
 	failed bool
 }
 
-func (in *input) number(most int) int {
+func (in *input) number(limit int) int {
 	n, size := binary.Uvarint(in.rest)
-	if size <= 0 || n > uint64(most) {
+	if size <= 0 || n > uint64(limit) {
 		in.failed = true
 		return 0
 	}

@@ -81,11 +81,11 @@ func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.
 
 // maxSkipped limits the number of consecutive dictionaries in skipped items. If there are more, the later dictionaries
 // are lost too.
-const mostSkipped = 256
+const maxSkipped = 256
 
 // Skip records that an item's head was not read. A later reference to one of its dictionaries then looks like a first
 // use, and fails because no dictionary follows.
-func (r *Reader) Skip() { r.gap = mostSkipped }
+func (r *Reader) Skip() { r.gap = maxSkipped }
 
 // define adds the file's next dictionary.
 func (r *Reader) define(number int, text []byte) (err error) {

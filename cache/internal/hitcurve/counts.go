@@ -4,8 +4,8 @@ import "math"
 
 // An estimate needs at least minReads reads of tracked keys, and minKeys distinct keys.
 const (
-	leastReads = 1000
-	leastKeys  = 100
+	minReads = 1000
+	minKeys  = 100
 )
 
 // tolerance is the difference in hit rate that sampling error can explain.
@@ -15,7 +15,7 @@ const tolerance = 0.01
 const lostError = 0.05
 
 // maxDoubt is the largest fraction of reads whose outcome may be uncertain at a size for which Know returns true.
-const mostDoubt = 0.05
+const maxDoubt = 0.05
 
 // Counts describes a cache's recent reads. Older reads have less weight, so the counts are not integers.
 type Counts struct {
@@ -87,12 +87,12 @@ func (c *Counts) Know(bytes float64) bool {
 	for b := 0; b < distanceBuckets && middle(b) < bytes; b++ {
 		doubt += c.first[b] * (1 - middle(b)/bytes)
 	}
-	return doubt <= mostDoubt*(c.Hits+c.Misses)
+	return doubt <= maxDoubt*(c.Hits+c.Misses)
 }
 
 // Enough reports whether the sample is large enough for HitRate.
 func (c *Counts) Enough() bool {
-	return c.sampled >= leastReads && c.keys >= leastKeys && c.Hits+c.Misses > 0
+	return c.sampled >= minReads && c.keys >= minKeys && c.Hits+c.Misses > 0
 }
 
 // correctNever adjusts the sample's misses to agree with the cache's actual misses. A few hot keys that are often
@@ -127,11 +127,11 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 // unavoidable returns the miss ratio that no size within reach can avoid, given that the sample's miss ratio falls from
 // sample to floor. A policy that misses less than LRU is assumed to do so at every size. The LHD model already includes
 // its policy's gain, so its floor is used unless that would leave almost no avoidable misses.
-func (c *Counts) unavoidable(misses, sample, least float64) float64 {
+func (c *Counts) unavoidable(misses, sample, floor float64) float64 {
 	if c.cells == nil {
-		return min(least, misses*least/sample)
+		return min(floor, misses*floor/sample)
 	}
-	return min(least, misses*math.Sqrt(least/sample))
+	return min(floor, misses*math.Sqrt(floor/sample))
 }
 
 // HitRate estimates the hit rate at size bytes, given that the counts were collected at size present. Either may be
@@ -140,9 +140,9 @@ func (c *Counts) HitRate(bytes, present float64) float64 {
 	misses, sample := c.Misses/(c.Hits+c.Misses), c.sampleMisses(present)
 	if bytes >= present {
 		// More memory avoids the same fraction of the avoidable misses as it does in the sample.
-		if least := c.sampleMisses(reach * present); least < sample {
-			avoided := (sample - c.sampleMisses(bytes)) / (sample - least)
-			misses -= (misses - c.unavoidable(misses, sample, least)) * avoided
+		if floor := c.sampleMisses(reach * present); floor < sample {
+			avoided := (sample - c.sampleMisses(bytes)) / (sample - floor)
+			misses -= (misses - c.unavoidable(misses, sample, floor)) * avoided
 		}
 		return min(max(0, 1-misses), 1)
 	}

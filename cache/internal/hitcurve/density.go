@@ -13,7 +13,7 @@ import (
 const (
 	sizeClasses = 14 // one for up to 64 bytes, and one per doubling
 	hitClasses  = 4  // 0, 1, 2-3, and 4 or more hits
-	mostHits    = 4
+	maxHits     = 4
 	classes     = sizeClasses * hitClasses
 
 	// Ages are measured as reuse distances. There are two buckets per doubling, from 1/64 of the memory to 64 times the
@@ -22,16 +22,16 @@ const (
 
 	// LHD keeps the youngest keys regardless of their hits. They use at least this fraction of the memory: the most
 	// recently written quarter, plus the keys that were read in the same period.
-	leastProtected = 0.3
+	minProtected = 0.3
 
 	// LHD chooses from a small sample of keys, which often doesn't include the rare large key that should be evicted.
 	// It therefore loses at least this fraction of the gain that perfect choices would have over LRU. The value was
 	// measured on caches with mixed sizes.
-	leastLostGain = 0.1
+	minLostGain = 0.1
 
 	// Counts.Fit raises both fractions by a handicap of up to maxHandicap.
-	mostHandicap = 0.6
-	fitSteps     = 5
+	maxHandicap = 0.6
+	fitSteps    = 5
 )
 
 func (e *entry) class() uint8 {
@@ -103,8 +103,8 @@ func (c *cells) missed(room, protectedPart float64) (reads float64) {
 
 // lhdMisses is the counterpart of lruMisses for LHD.
 func (c *Counts) lhdMisses(bytes, handicap float64) float64 {
-	perfect := (c.never + c.cells.missed(max(0, bytes), leastProtected+handicap)) / (c.Hits + c.Misses)
-	return perfect + (leastLostGain+handicap)*(c.lruMisses(bytes)-perfect)
+	perfect := (c.never + c.cells.missed(max(0, bytes), minProtected+handicap)) / (c.Hits + c.Misses)
+	return perfect + (minLostGain+handicap)*(c.lruMisses(bytes)-perfect)
 }
 
 // Fit calibrates HitRate, given that the counts were collected at size present. Real LHD also protects small prefixes,
@@ -112,7 +112,7 @@ func (c *Counts) lhdMisses(bytes, handicap float64) float64 {
 // handicap until the sample misses as often as the cache does. Enough must be true.
 func (c *Counts) Fit(present float64) {
 	c.correctNever()
-	low, high := 0.0, mostHandicap
+	low, high := 0.0, maxHandicap
 	for step := 0; step < fitSteps && c.cells != nil; step++ {
 		if part := (low + high) / 2; c.lhdMisses(present, part) < c.Misses/(c.Hits+c.Misses) {
 			low = part
@@ -166,7 +166,7 @@ func (t *Tracker) foldDensities(ageOf *[idleBuckets]uint8, uses uint64, now int6
 		d.sums[r.class][ageOf[r.idle]].reads += weight
 	}
 	d.reads, d.unsurveyed = d.reads[:0], d.unsurveyed+uses
-	if now >= d.surveyedAt && now < d.surveyedAt+leastFoldMillis/2 {
+	if now >= d.surveyedAt && now < d.surveyedAt+minFoldMillis/2 {
 		return
 	}
 	weight *= float64(d.unsurveyed)

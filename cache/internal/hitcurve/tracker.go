@@ -14,13 +14,13 @@ const (
 	maxIdle = 1 << 30
 	// minFoldMillis limits CPU time. If accesses fill a fold (half as many as the table has entries) in less time than
 	// this, the tracker follows fewer keys, down to an eighth of its capacity.
-	leastFoldMillis = 125
+	minFoldMillis = 125
 	// minWindow is the minimum number of accesses that Age keeps, per key that the table can hold.
-	leastWindow = 32
+	minWindow = 32
 	// maxUnfilled clamps Tracker.unfilled in both directions, so that it adapts when clients change their behavior.
-	mostUnfilled = 256
+	maxUnfilled = 256
 	// maxMisses limits one key's contribution to Counts.repeated.
-	mostMisses = 16
+	maxMisses = 16
 )
 
 // Tracker follows a sample of the keys in one table. The caller reports only the keys for which Tracks returns true.
@@ -66,7 +66,7 @@ type entry struct {
 	deadline int64  // in Unix milliseconds, or 0 for none
 	used     uint32 // Tracker.clock at the last access
 	bytes    uint32
-	hits     uint8 // up to mostHits
+	hits     uint8 // up to maxHits
 	gap      uint8 // bucket of the longest idle time that the key must have survived to be cached now
 	evicted  bool
 	misses   uint8 // since eviction, up to maxMisses
@@ -166,7 +166,7 @@ func (t *Tracker) Missed(k Key, now int64) {
 		if e.misses == 0 {
 			t.countUnfilled(e, 1)
 		}
-		e.misses = min(e.misses+1, mostMisses)
+		e.misses = min(e.misses+1, maxMisses)
 		return
 	}
 	t.never++
@@ -176,7 +176,7 @@ func (t *Tracker) Missed(k Key, now int64) {
 
 func (t *Tracker) countUnfilled(e *entry, change int16) {
 	count := &t.unfilled[e.class()]
-	*count = min(max(-mostUnfilled, *count+change), mostUnfilled)
+	*count = min(max(-maxUnfilled, *count+change), maxUnfilled)
 }
 
 func (t *Tracker) reuse(e *entry) {
@@ -196,7 +196,7 @@ func (t *Tracker) countRead(e *entry, idle uint8) {
 		d.reads = append(d.reads, classRead{e.class(), idle})
 	}
 	if e.misses == 0 { // after a miss, the class must not change until Stored has seen the key
-		e.hits = min(e.hits+1, mostHits)
+		e.hits = min(e.hits+1, maxHits)
 	}
 }
 
@@ -255,7 +255,7 @@ func (t *Tracker) Fold(totals Totals, now int64) {
 	}
 	t.counts.Hits += float64(int64(totals.Hits - t.totals.Hits)) // signed, because a cache may undo a hit or miss
 	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses))
-	busy := int(uses) >= len(t.entries)/2 && now >= t.foldTime && now < t.foldTime+leastFoldMillis
+	busy := int(uses) >= len(t.entries)/2 && now >= t.foldTime && now < t.foldTime+minFoldMillis
 	t.window, t.totals, t.foldedAt, t.foldTime = t.window+uses, totals, t.clock, now
 	if uses == 0 {
 		return
@@ -369,7 +369,7 @@ func (t *Tracker) prune(idle uint32, now int64) {
 }
 
 // Age halves the window of counted reads, unless that would make it too short for an estimate.
-func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, leastWindow*uint64(t.capacity()))) }
+func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, minWindow*uint64(t.capacity()))) }
 
 // Counts returns a copy of the counts as of the last Fold.
 func (t *Tracker) Counts() *Counts {

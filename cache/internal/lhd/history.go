@@ -44,9 +44,9 @@ func (h *History) Slots() int { return len(h.slots) }
 // Fit sizes the history for a cache with the given number of keys and amount of memory. Resizing forgets all keys, so
 // it leaves the size alone within a wide range.
 func (h *History) Fit(keys, memory int) {
-	most := min(memory/memoryPart/slotBytes, 1<<31-1)
-	want := min(slotsPerKey*keys, most)
-	if have := len(h.slots); have > most || have < want/2 || have > 4*want {
+	maxSlots := min(memory/memoryPart/slotBytes, 1<<31-1)
+	want := min(slotsPerKey*keys, maxSlots)
+	if have := len(h.slots); have > maxSlots || have < want/2 || have > 4*want {
 		*h = History{slots: make([]slot, want)}
 	}
 }

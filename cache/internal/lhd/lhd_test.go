@@ -77,7 +77,7 @@ func TestOnlyKeysWithRegularHitsArePreferred(t *testing.T) {
 	m.PreferRegular(&waits, maxAge)
 	for _, gap := range []Tick{1, 30, 1000} {
 		s := New(0)
-		for hits := range Tick(mostHits) {
+		for hits := range Tick(maxHits) {
 			now := (hits + 1) * gap
 			s = s.Hit(now)
 			assert.Equal(t, s.Hits() >= regularHits, waits[s.Cell(now+gap)] < 100, "%d hits, gap %d", s.Hits(), gap)

@@ -20,7 +20,7 @@ const insertProgress = 2
 
 const (
 	// minTick is the progress per tick in a cache with very few keys.
-	leastTick = 8
+	minTick = 8
 
 	// The waits are recomputed every updateTicks ticks, but only after enough progress to amortize the cost.
 	updateTicks    = 16
@@ -49,7 +49,7 @@ type Waits [Cells]float32
 func (m *Model) Now() Tick { return m.now }
 
 // TickProgress returns the progress per tick for a cache with the given number of keys.
-func TickProgress(keys int) int { return max(leastTick, keys*insertProgress/TurnTicks) }
+func TickProgress(keys int) int { return max(minTick, keys*insertProgress/TurnTicks) }
 
 // InsertProgress returns how much a new key advances the clock. Large keys count for more, because otherwise a flood of
 // them would stay young until it had pushed out all small keys. But no key counts for more than half a tick, so that
@@ -133,9 +133,9 @@ func (m *Model) commonKinds() (common [kinds]bool) {
 	for cell, ticks := range m.exposure[:kinds*ages] {
 		exposure[cell/ages] += ticks
 	}
-	most := slices.Max(exposure[:])
+	largest := slices.Max(exposure[:])
 	for kind, ticks := range exposure {
-		common[kind] = ticks >= most/4
+		common[kind] = ticks >= largest/4
 	}
 	return common
 }

@@ -29,8 +29,8 @@ const (
 	readsMask  = 3 * oneRead
 	classShift = 16
 	oneHit     = 8 << classShift
-	mostHits   = 5
-	classes    = kinds + mostHits*gaps
+	maxHits    = 5
+	classes    = kinds + maxHits*gaps
 	gaps       = 8
 	gapBuckets = 3 // age buckets per step of gap
 	longGap    = 3 // about a third of a turn
@@ -103,7 +103,7 @@ func (s State) Hit(now Tick) State {
 	if age == 0 {
 		return s&^readsMask | reads
 	}
-	hits, gap := State(min(s.Hits()+1, mostHits)), State(min(bucket(age)/gapBuckets, gaps-1))
+	hits, gap := State(min(s.Hits()+1, maxHits)), State(min(bucket(age)/gapBuckets, gaps-1))
 	return (noHit + hits*oneHit) | gap<<classShift | reads | New(now)
 }
 

@@ -7,7 +7,7 @@ func Restored(hits int, age uint32, now Tick) State {
 	if hits <= 0 {
 		return New(last)
 	}
-	hits = min(hits, mostHits)
+	hits = min(hits, maxHits)
 	before := (noHit + State(hits-1)*oneHit) | New(last-Tick(TurnTicks/2/hits))
 	return before.Hit(last)
 }

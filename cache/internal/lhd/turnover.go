@@ -14,7 +14,7 @@ const (
 	// The progress from hits is halved for every halvingTicks ticks that it takes to write a quarter of the memory, up
 	// to maxHalvings times.
 	halvingTicks = 512
-	mostHalvings = 4
+	maxHalvings  = 4
 )
 
 // Turnover computes how old a key is once a given fraction of the memory has been written since its last access. It
@@ -109,7 +109,7 @@ func (t *Turnover) Protection(grade int, now Tick) uint32 {
 // HitProgress returns how much the given number of hits advance the clock. The result is lower in a cache that rarely
 // evicts, because otherwise a protected key would reach maxAge and look as old as the oldest keys.
 func (t *Turnover) HitProgress(hits int, now Tick) int {
-	halvings := min(min(t.Protection(0, now), uint32(now))/halvingTicks, mostHalvings)
+	halvings := min(min(t.Protection(0, now), uint32(now))/halvingTicks, maxHalvings)
 	t.hits += hits
 	counted := t.hits >> halvings
 	t.hits -= counted << halvings

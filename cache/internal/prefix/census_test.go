@@ -97,14 +97,14 @@ func TestAPaceTakesFewEventsOfARushAndIgnoresTheirPattern(t *testing.T) {
 func TestTheTotalsKeepTheCountsOfForgottenPrefixes(t *testing.T) {
 	simtest.Slow(t)
 	c, none := NewCensus(1), func(string) bool { return false }
-	for n := range mostRetired + 2*MaxClasses {
+	for n := range maxRetired + 2*MaxClasses {
 		keys := map[string]int{word(n): publicKeys}
 		hit(renew(c, keys), keys)
 	}
-	assert.Len(t, c.retired, mostRetired)
+	assert.Len(t, c.retired, maxRetired)
 	rows := c.RowsFor(none)
 	require.Len(t, rows, 1)
-	assert.EqualValues(t, mostRetired+2*MaxClasses, rows[0].Hits)
+	assert.EqualValues(t, maxRetired+2*MaxClasses, rows[0].Hits)
 	c.ResetCounts()
 	assert.Zero(t, c.RowsFor(none)[0].Hits)
 }

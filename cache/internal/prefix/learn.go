@@ -8,7 +8,7 @@ import (
 
 const (
 	// minKeys is the number of distinct sampled names that a class needs.
-	leastKeys = 4
+	minKeys = 4
 	// A prefix extends past an ID, such as a site number, only if there are no more than about fewIDs such IDs.
 	fewIDs = 16
 	// Names are treated as free text, such as search terms, if they continue with more than fewWords different words
@@ -51,7 +51,7 @@ type group struct {
 // divide finds the longer prefixes in a sorted subset of the group's keys. The subset differs from the group's other
 // keys at or before byte from.
 func (g *group) divide(keys [][]byte, from int) {
-	if len(keys) < leastKeys {
+	if len(keys) < minKeys {
 		return
 	}
 	shared := sharedBytes(keys[0], keys[len(keys)-1])
@@ -158,7 +158,7 @@ func (g *group) collect(found []candidate, share float64, all int) []candidate {
 		})
 	}
 	// With very many longer prefixes, the group itself is needed to hold the keys of those that don't fit in the table.
-	if len(g.name) > 0 && (g.ownKeys() >= leastKeys || len(g.longer) > fewIDs) {
+	if len(g.name) > 0 && (g.ownKeys() >= minKeys || len(g.longer) > fewIDs) {
 		found = append(found, candidate{g.name, share + float64(g.keys)/float64(all)})
 	}
 	for _, l := range g.longer {

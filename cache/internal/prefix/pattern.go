@@ -78,7 +78,7 @@ func (s patternSizes) sorted() []pattern {
 func (s patternSizes) mergeRare(classes int) {
 	rare := make([]float64, classes)
 	for _, p := range s.sorted() {
-		if size := s[p]; size.names < leastKeys {
+		if size := s[p]; size.names < minKeys {
 			rare[p.class] += size.bytes
 			delete(s, p)
 		}

@@ -7,7 +7,7 @@ import (
 
 // maxRetired limits the number of prefixes whose counts are kept outside the table. At the limit, the oldest one's
 // counts are added to Rest.
-const mostRetired = 1024
+const maxRetired = 1024
 
 // Row holds the statistics for the keys that start with Prefix, excluding those that match a longer prefix with its own
 // Row.
@@ -69,7 +69,7 @@ func (c *Census) publicRows() []Row {
 
 // retire saves the counts of a public class that was dropped from the table, in case it returns.
 func (c *Census) retire(k class) {
-	if len(c.retired) == mostRetired {
+	if len(c.retired) == maxRetired {
 		c.classes[Rest].Counts.add(c.retired[0].Counts)
 		c.retired = slices.Delete(c.retired, 0, 1)
 	}

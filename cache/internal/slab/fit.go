@@ -104,8 +104,8 @@ func (s *Allocator) chunkBytes(ci int) int {
 
 // smallChunkBytes returns a chunk size of about want bytes. It prefers whole pages, up to maxBytes, if the cells fill
 // them well. Go packs other sizes into shared spans, whose gaps used a fifth of maxmemory with 64 allocators.
-func smallChunkBytes(want, most, cell int) int {
-	for size := max(1, want/pageBytes) * pageBytes; size <= min(most, largeObject); size += pageBytes {
+func smallChunkBytes(want, maxBytes, cell int) int {
+	for size := max(1, want/pageBytes) * pageBytes; size <= min(maxBytes, largeObject); size += pageBytes {
 		if size%cell <= size/32 {
 			return size
 		}

@@ -267,7 +267,7 @@ func (s *Allocator) Settle() {
 
 // Compact moves up to maxMoves records in a class that has many free cells, and reports whether it found such a class.
 // It makes up for the moves that FreeReleased skipped. No released cells may be waiting for Settle.
-func (s *Allocator) Compact(most int) (found bool) {
+func (s *Allocator) Compact(maxMoves int) (found bool) {
 	for ci := range s.classes {
 		k := &s.classes[ci]
 		if k.live*dense.Of >= k.cells*dense.Used {
@@ -280,7 +280,7 @@ func (s *Allocator) Compact(most int) (found bool) {
 		leaves := s.dwindles(uint16(ci)) || ci >= classCount && k.victim != none
 		// Evacuate if the class is dwindling, or if its other chunks have room for the victim's records.
 		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
-			s.evacuate(uint16(ci), most)
+			s.evacuate(uint16(ci), maxMoves)
 			return true
 		}
 	}
@@ -386,9 +386,9 @@ func (s *Allocator) empty(number int32) {
 		s.spareBytes += size
 		s.spare = append(s.spare, s.memory[number].bytes())
 		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))
-	} else if most := min(s.Full, s.share/smallPart); s.share != unlimited && size <= min(largeObject, most/4) {
+	} else if maxBytes := min(s.Full, s.share/smallPart); s.share != unlimited && size <= min(largeObject, maxBytes/4) {
 		// In a full cache, classes with few records constantly gain and lose chunks.
-		s.keepSmall(s.memory[number], most)
+		s.keepSmall(s.memory[number], maxBytes)
 	} else {
 		s.Allocated -= size
 		s.Dropped += uint64(size)
@@ -400,10 +400,10 @@ func (s *Allocator) empty(number int32) {
 }
 
 // keepSmall adds a small chunk to the spares, and drops the oldest small spares that exceed maxBytes.
-func (s *Allocator) keepSmall(memory extent, most int) {
+func (s *Allocator) keepSmall(memory extent, maxBytes int) {
 	s.small = append(s.small, memory)
 	s.smallBytes += int(memory.size)
-	s.limitSmall(most)
+	s.limitSmall(maxBytes)
 }
 
 func (s *Allocator) limitSmall(bytes int) {
@@ -455,7 +455,7 @@ const victimLooks = 16 // number of chunks that emptiest compares
 
 // evacuate moves up to maxMoves records from the victim to other chunks of its class. A move takes 0.1 to 0.4 us, or 2
 // us for the largest cells. Overwriting a value causes no moves as long as its size stays in the same class.
-func (s *Allocator) evacuate(ci uint16, most int) {
+func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 	k := &s.classes[ci]
 	if k.victim == none {
 		victim := s.emptiest(k)
@@ -472,7 +472,7 @@ func (s *Allocator) evacuate(ci uint16, most int) {
 			return
 		}
 	}
-	for moves, looks := 0, 0; moves < most && looks < 8*most; looks++ {
+	for moves, looks := 0, 0; moves < maxMoves && looks < 8*maxMoves; looks++ {
 		number := k.victim
 		if k.at == s.chunks[number].fresh {
 			return // the remaining cells are released and will be freed next

@@ -71,7 +71,7 @@ func (t *Trainer) drain(former *Plan) {
 		if !p.Keeps(u.dictionary) || p.Has(u.dictionary) {
 			continue
 		}
-		crowded := len(t.used)-len(p.retired)-len(p.drained) > mostDictionaries
+		crowded := len(t.used)-len(p.retired)-len(p.drained) > maxDictionaries
 		if former.drains(u.dictionary) {
 			p.drained = append(p.drained, u.dictionary)
 		} else if crowded && !t.loading {

@@ -26,12 +26,12 @@ type pick struct {
 }
 
 const (
-	mostPicks = 8192 // per survey; further picks are dropped
+	maxPicks = 8192 // per survey; further picks are dropped
 
 	// A prefix gets its own family if it has at least ownFrom raw bytes and ownPicks picks, and is among the maxOwn
 	// largest.
 	ownFrom   = 1 << 20
-	mostOwn   = 12
+	maxOwn    = 12
 	ownPicks  = 8
 	trainFrom = 128 << 10 // with fewer raw bytes, even the smallest dictionary doesn't pay off
 
@@ -46,7 +46,7 @@ const (
 	usualRest   = 8
 	restFactor  = 4 // growth of the rest once it has reached mixedRest
 	longestRest = 256
-	leastTurns  = 1.0 / 32 // counted per survey, because some edits are not tracked
+	minTurns    = 1.0 / 32 // counted per survey, because some edits are not tracked
 )
 
 // Activity describes the memory and write activity of one owner, or of all owners.
@@ -66,7 +66,7 @@ func (t *Trainer) Observe(a Activity) {
 }
 
 func (a Activity) turns() float64 {
-	return max(float64(a.Changed)/float64(max(a.Bytes, 1)), leastTurns)
+	return max(float64(a.Changed)/float64(max(a.Bytes, 1)), minTurns)
 }
 
 // smallGain returns the saving, in bytes, below which retraining waits for the next regular attempt. A new dictionary
@@ -80,7 +80,7 @@ func (a Activity) smallGain() float64 {
 
 // Pick adds a value to the survey, as a representative of count similar values. It retains item.Key.
 func (t *Trainer) Pick(item Item, count float64) {
-	if len(t.picks) < mostPicks {
+	if len(t.picks) < maxPicks {
 		t.picks = append(t.picks, pick{item, count})
 	}
 }
@@ -120,7 +120,7 @@ func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	all, single = slices.Clone(single[:forms]), single[forms:]
 	slices.SortStableFunc(single, largestFirst)
 	for _, f := range single {
-		if f.raw >= ownFrom && len(f.picks) >= ownPicks && len(all) < int(forms)+mostOwn {
+		if f.raw >= ownFrom && len(f.picks) >= ownPicks && len(all) < int(forms)+maxOwn {
 			all = append(all, f)
 			continue
 		}

@@ -21,14 +21,14 @@ const (
 
 // maxDictionaries limits the number of trained dictionaries in use. At the limit, training stops until the least used
 // one has been retired. See drain for loaded dictionaries.
-const mostDictionaries = 32
+const maxDictionaries = 32
 
 const (
-	leastText     = 8 << 10
+	minText       = 8 << 10
 	textPart      = 48       // a family's text is at most 1/48 of its raw bytes
 	samplesByText = 16       // bytes of samples per byte of text
 	longestSample = 32 << 10 // a longer value contributes its beginning and its end
-	leastSamples  = 8
+	minSamples    = 8
 	testedPart    = 8 // 1/8 of the samples are held out to evaluate the result
 )
 
@@ -41,7 +41,7 @@ const (
 )
 
 // minGain is the fraction of its memory that a family must save to justify recompressing its values.
-const leastGain = 0.05
+const minGain = 0.05
 
 // Trainer keeps a node's dictionaries up to date. The zero value is ready for the first survey.
 type Trainer struct {
@@ -117,7 +117,7 @@ func (t *Trainer) retire(former *Plan) {
 		if u.dictionary.Loaded() && (t.loading || u.raw > u.dictionary.Bytes()) {
 			continue
 		}
-		crowded := trained >= mostDictionaries && !u.dictionary.Loaded()
+		crowded := trained >= maxDictionaries && !u.dictionary.Loaded()
 		if t.plan.Has(u.dictionary) || u.raw > 2*u.dictionary.Bytes() && !crowded {
 			continue
 		}
@@ -134,12 +134,12 @@ func (t *Trainer) retire(former *Plan) {
 func (f *family) textBytes() int { return textFor(f.raw) }
 
 func textFor(raw float64) int {
-	return min(1<<(bits.Len(uint(max(raw/textPart, leastText)))-1), dictcodec.MaxText)
+	return min(1<<(bits.Len(uint(max(raw/textPart, minText)))-1), dictcodec.MaxText)
 }
 
 // Full reports whether enough samples have been collected.
 func (t *Trainer) Full() bool {
-	return t.collected >= samplesByText*t.due[0].textBytes() && len(t.samples) >= 4*leastSamples
+	return t.collected >= samplesByText*t.due[0].textBytes() && len(t.samples) >= 4*minSamples
 }
 
 // Wants reports whether a value should be collected. It skips some values that already compress better than the rest,
@@ -184,7 +184,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 		t.phase = Surveying
 		return false
 	}
-	if t.phase = Collecting; len(t.due) == 0 || t.trained() >= mostDictionaries {
+	if t.phase = Collecting; len(t.due) == 0 || t.trained() >= maxDictionaries {
 		t.phase, t.due = Publishing, nil
 	}
 	return true
@@ -192,7 +192,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 
 // train gives a family a new dictionary if that saves more memory than it costs.
 func (t *Trainer) train(f *family, pause func()) {
-	if len(t.samples) < leastSamples {
+	if len(t.samples) < minSamples {
 		return
 	}
 	tested, rest := t.samples[:len(t.samples)/testedPart], t.samples[len(t.samples)/testedPart:]
@@ -211,7 +211,7 @@ func (t *Trainer) train(f *family, pause func()) {
 		reached = after
 	}
 	a := t.attempts[f.id]
-	a.fullGrown = f.textBytes() == dictcodec.MaxText && after >= (1-leastGain)*reached
+	a.fullGrown = f.textBytes() == dictcodec.MaxText && after >= (1-minGain)*reached
 	if reached == before && a.rest == changedRest { // the survey was unlucky, or the new values just compress worse
 		a.rest = mixedRest
 	}
@@ -231,7 +231,7 @@ func (t *Trainer) offer(f *family, next *dictcodec.Dictionary, before, after flo
 	if before <= poorRatio {
 		cost += int(t.attempts[f.id].smallGain)
 	}
-	if gain := 1 - after/before; gain <= leastGain || gain*min(f.stored, before*f.raw) <= float64(cost) {
+	if gain := 1 - after/before; gain <= minGain || gain*min(f.stored, before*f.raw) <= float64(cost) {
 		return false
 	}
 	plan.revision++
@@ -242,7 +242,7 @@ func (t *Trainer) offer(f *family, next *dictcodec.Dictionary, before, after flo
 
 // MaxCompressedLen returns the largest compressed length that is worth the cost of decoding, for a value of raw bytes.
 // A stricter limit would make a full server's keys outgrow maxmemory after an upgrade.
-func Most(raw int) int { return raw - raw/8 }
+func MaxCompressedLen(raw int) int { return raw - raw/8 }
 
 // ratioOf returns the total size of values when compressed with d, which may be nil, as a fraction of their raw size.
 func ratioOf(d *dictcodec.Dictionary, values [][]byte, pause func()) float64 {
@@ -252,7 +252,7 @@ func ratioOf(d *dictcodec.Dictionary, values [][]byte, pause func()) float64 {
 	var e dictcodec.Encoder
 	raw, stored := 0, 0
 	for _, value := range values {
-		compressed, ok := e.Encode(d, value, Most(len(value)))
+		compressed, ok := e.Encode(d, value, MaxCompressedLen(len(value)))
 		if !ok {
 			compressed = value
 		}
