@@ -17,7 +17,7 @@ var legacyCommands = map[string]ownCommand{
 	"publish": publish,
 }
 
-// ownCommands are the additional ones from level 4 on. Any other command that the cache lacks goes to Store.Server.
+// ownCommands are the additional ones from level 4 on. Any other command unknown to the cache goes to Store.Server.
 var ownCommands = map[string]ownCommand{
 	"spublish":             publishShard,
 	"pubsub|channels":      listChannels(PlainChannels),

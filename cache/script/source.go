@@ -18,7 +18,7 @@ type Source struct {
 	rows   [6]atomic.Pointer[cache.Command]
 }
 
-// NewSource returns a Source with a copy of a text.
+// NewSource returns a Source that holds a copy of the script's code.
 func NewSource(text []byte) *Source {
 	return &Source{Sum: sha256.Sum256(text), text: unique.Make(string(text)), digest: []byte(Digest(text))}
 }
