@@ -1,5 +1,5 @@
-// Package binreader reads the fields of a binary message one after the other. A decoder need not check each field: after
-// the first fault all results are zero, so it can look at [Cursor.Bad] in the end.
+// Package binreader reads the fields of a binary message in sequence. After the first error, all results are zero, so a
+// decoder can check [Cursor.Bad] once at the end instead of after each field.
 package binreader
 
 import (
@@ -7,19 +7,19 @@ import (
 	"encoding/binary"
 )
 
-// Cursor is a place in a message. The slices that it returns point into the message.
+// Cursor is a position in a message. The slices that it returns alias the message.
 type Cursor struct {
-	Rest []byte // not read yet
+	Rest []byte // the unread bytes
 	Bad  bool   // a field was missing or invalid
 }
 
 // At returns a cursor at the start of a message.
 func At(message []byte) Cursor { return Cursor{Rest: message} }
 
-// Fail notes an invalid field.
+// Fail marks the message as invalid.
 func (c *Cursor) Fail() { *c = Cursor{Bad: true} }
 
-// Done reports whether the whole message was read without a fault.
+// Done reports whether the whole message was read without error.
 func (c *Cursor) Done() bool { return !c.Bad && len(c.Rest) == 0 }
 
 // Take reads n bytes.
@@ -32,7 +32,7 @@ func (c *Cursor) Take(n uint64) (b []byte) {
 	return b
 }
 
-// Terminated reads a text and the zero byte that ends it.
+// Terminated reads a NUL-terminated string.
 func (c *Cursor) Terminated() []byte {
 	text, rest, ok := bytes.Cut(c.Rest, []byte{0})
 	if !ok {
@@ -43,7 +43,7 @@ func (c *Cursor) Terminated() []byte {
 	return text
 }
 
-// Uvarint reads a number that binary.AppendUvarint has written.
+// Uvarint reads a number written by binary.AppendUvarint.
 func (c *Cursor) Uvarint() uint64 {
 	n, size := binary.Uvarint(c.Rest)
 	if size <= 0 {
@@ -54,7 +54,7 @@ func (c *Cursor) Uvarint() uint64 {
 	return n
 }
 
-// Packed reads a length-encoded integer of MySQL. Its first byte is its value, or says that 2, 3 or 8 bytes follow.
+// Packed reads a MySQL length-encoded integer. The first byte is either the value, or says that 2, 3 or 8 bytes follow.
 func (c *Cursor) Packed() uint64 {
 	first := c.Little(1)
 	switch first {
@@ -66,13 +66,13 @@ func (c *Cursor) Packed() uint64 {
 	return first
 }
 
-// Little reads a number of size bytes, the lowest first.
+// Little reads a little-endian number of size bytes.
 func (c *Cursor) Little(size uint64) uint64 { return LittleEndian(c.Take(size)) }
 
-// Big reads a number of size bytes, the highest first.
+// Big reads a big-endian number of size bytes.
 func (c *Cursor) Big(size uint64) uint64 { return BigEndian(c.Take(size)) }
 
-// LittleEndian returns the number in up to 8 bytes, the lowest first.
+// LittleEndian decodes a little-endian number of up to 8 bytes.
 func LittleEndian(b []byte) (n uint64) {
 	for i, c := range b {
 		n |= uint64(c) << (8 * i)
@@ -80,7 +80,7 @@ func LittleEndian(b []byte) (n uint64) {
 	return n
 }
 
-// BigEndian returns the number in up to 8 bytes, the highest first.
+// BigEndian decodes a big-endian number of up to 8 bytes.
 func BigEndian(b []byte) (n uint64) {
 	for _, c := range b {
 		n = n<<8 | uint64(c)
