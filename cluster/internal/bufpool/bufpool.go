@@ -10,20 +10,20 @@ import (
 
 const (
 	leastBytes = 64
-	classes    = 65 // four for each doubling, from leastBytes to bulk.RecycledBytes
+	classes    = 65 // four size classes per power of two, from minBytes to bulk.RecycledBytes
 
-	// keptBytes limits the free slices that are not large. At the limit all are dropped, so sizes that nobody needs
-	// cannot occupy it.
+	// keptBytes limits the total size of free slices below largeBytes. At the limit, all of them are dropped, so that
+	// sizes that are no longer needed cannot hog the pool.
 	keptBytes = 4 << 20
 )
 
 var free struct {
 	sync.Mutex
-	lists [classes][][]byte // the newest slice is the last, and the next to be used
+	lists [classes][][]byte // each list is a stack, so the newest slice is reused first
 	bytes int
 }
 
-// classOf returns the smallest class that has room for n bytes, and the capacity of its slices.
+// classOf returns the smallest size class that fits n bytes, and its capacity.
 func classOf(n int) (class, capacity int) {
 	last := max(n, leastBytes) - 1
 	shift := bits.Len(uint(last)) - 3
@@ -31,7 +31,7 @@ func classOf(n int) (class, capacity int) {
 	return 4*shift + steps - 20, steps << shift
 }
 
-// Make returns an empty slice with room for n bytes, which may not be zeros.
+// Make returns an empty slice with room for n bytes. The memory is not necessarily zeroed.
 func Make(n int) []byte {
 	if n > bulk.RecycledBytes {
 		return bulk.Make(0, n)
@@ -54,8 +54,8 @@ func Make(n int) []byte {
 	return b
 }
 
-// Own returns a slice that the caller may keep and free, for a part of a received frame. That is a copy, unless b is
-// empty or longer than bulk.RecycledBytes: such frames never change.
+// Own returns b, which is part of a received frame, as a slice that the caller may keep and free. It makes a copy
+// unless b is empty or longer than bulk.RecycledBytes, because such long frames are never reused.
 func Own(b []byte) []byte {
 	if len(b) == 0 || len(b) > bulk.RecycledBytes {
 		return b
@@ -63,7 +63,7 @@ func Own(b []byte) []byte {
 	return bulk.Append(Make(len(b)), b)
 }
 
-// Free takes a slice that nobody uses any more. It ignores one whose capacity fits no class.
+// Free returns a slice to the pool. Nobody may use it afterwards. A slice whose capacity matches no class is ignored.
 func Free(b []byte) {
 	class, capacity := classOf(cap(b))
 	if capacity != cap(b) || capacity > bulk.RecycledBytes {
@@ -91,5 +91,5 @@ func scrub(b []byte) {
 	}
 }
 
-// Scrub makes Free overwrite all slices from now on, so that a simulation notices their later use.
+// Scrub makes Free zero all slices from now on, so that simulations detect use after free.
 func Scrub() { scrubbing.Store(true) }

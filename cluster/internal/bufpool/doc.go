@@ -1,19 +1,20 @@
-// Package bufpool keeps the memory of log entries, frames and large values for later ones. New memory would have to
-// be cleared, would be in no cache of the processor, and would cause garbage collections.
+// Package bufpool recycles the memory of log entries, frames and large values. Fresh memory would have to be zeroed,
+// would not be in the CPU cache, and would trigger garbage collections.
 //
-// A slice has one owner at a time, and only the owner may free it. It need not: the garbage collector takes a slice
-// that nobody frees. So only the usual path frees, and refused, duplicate and truncated entries are simply dropped.
+// A slice has one owner at a time, and only the owner may free it. Freeing is optional, because the garbage collector
+// reclaims any slice that isn't freed. Only the common path frees; rejected, duplicate and truncated entries are simply
+// dropped.
 //
 //	the proposer encodes an entry, or a receiver copies it from a frame    Make, Own
 //	the Raft log owns it                                                   peers and the disk get copies
 //	the shard borrows it until it is applied                               commands copy what they keep
 //	the log drops the applied entry: raft.Output.Unused                    Free
 //
-// Like the heap, the free lists belong to the process. All functions are safe for concurrent use.
+// Like the heap, the free lists are process-wide. All functions are safe for concurrent use.
 //
-// # The way of a large value
+// # The path of a large value
 //
-// A string of 24 KiB to 4 MiB passes these steps. The kernel copies it once more for each read and write.
+// A string of 24 KiB to 4 MiB goes through these steps. The kernel copies it once more for each read and write.
 //
 //	                              copies  checksums  reads and writes
 //	any server
@@ -22,16 +23,16 @@
 //	  key to reply                0       0          1    in a cluster too
 //	the node that proposes it
 //	  argument to entry           1       1          0    the log and the frames use this checksum
-//	  entry to a follower         0       0          1    for each; what the socket does not take is copied
+//	  entry to a follower         0       0          1    per follower; what the socket doesn't accept is copied
 //	a follower
 //	  socket to frame             0       1          1
-//	  frame to entry              1       1          0    also covers the time in the leader's memory
+//	  frame to entry              1       1          0    also covers the time spent in the leader's memory
 //	a node with a log
 //	  entry to flush              1       0          1
 //
-// A list copies an element twice on its way in, and once on its way out. Each snapshot copies a value twice, takes six
-// checksums or hashes of it, writes it and reads it back. So persist keeps snapshots rare.
+// A list copies an element twice on the way in, and once on the way out. Each snapshot copies a value twice, checksums
+// or hashes it six times, writes it and reads it back. That is why package persist keeps snapshots rare.
 //
-// A key could keep the memory of its argument or entry, but the client and the log go on using that, and one entry may
-// have many values. That would need reference counts, and a single key could keep a whole entry in memory.
+// A key could take over the memory of its argument or entry, but the client and the log keep using that memory, and one
+// entry may hold many values. Sharing it would require reference counts, and a single key could pin a whole entry.
 package bufpool

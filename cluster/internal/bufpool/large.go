@@ -7,21 +7,21 @@ import (
 )
 
 const (
-	largeBytes = 24 << 10 // the least capacity of a large slice
-	stepBytes  = 4 << 10  // their capacities are multiples of this
+	largeBytes = 24 << 10 // the minimum capacity of a large slice
+	stepBytes  = 4 << 10  // large capacities are multiples of this
 
-	// Go allocates more than largeObject in multiples of pageBytes.
+	// Go rounds allocations above largeObject up to a multiple of pageBytes.
 	largeObject, pageBytes = 32 << 10, 8 << 10
 )
 
-// shelf has free large slices.
+// shelf is the pool of free large slices.
 type shelf struct {
 	mu     sync.Mutex
-	lists  [bulk.RecycledBytes/stepBytes + 1][][]byte // by capacity; the newest slice is the last
+	lists  [bulk.RecycledBytes/stepBytes + 1][][]byte // one stack per capacity
 	bytes  int
-	limit  int // of bytes. At the limit a new slice displaces others
-	unused int // the least value of bytes since the last Trim
-	hand   int // the list that has last lost a slice at the limit
+	limit  int // limit on bytes; at the limit, a new slice displaces others
+	unused int // the low-water mark of bytes since the last Trim
+	hand   int // the list that shrink last dropped a slice from
 }
 
 var large = shelf{limit: keptBytes}
@@ -45,7 +45,7 @@ func (s *shelf) pop(list int) []byte {
 	return b
 }
 
-// make is take, but allocates a slice if there is none.
+// make is like take, but allocates a slice if there is none.
 func (s *shelf) make(capacity int) []byte {
 	if b := s.take(capacity); b != nil {
 		return b
@@ -53,7 +53,7 @@ func (s *shelf) make(capacity int) []byte {
 	return make([]byte, 0, capacity)
 }
 
-// put adds a slice, and returns the number of bytes that it has dropped.
+// put adds a slice, and returns the number of bytes dropped to stay within the limit.
 func (s *shelf) put(b []byte) (dropped int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +67,7 @@ func (s *shelf) put(b []byte) (dropped int) {
 	return dropped
 }
 
-// shrink drops slices until at most the given number of bytes is left. The lists take turns.
+// shrink drops slices from the lists in round-robin order until at most target bytes are left.
 func (s *shelf) shrink(most int) (dropped int) {
 	for s.bytes > most {
 		s.hand = (s.hand + 1) % len(s.lists)
@@ -76,8 +76,8 @@ func (s *shelf) shrink(most int) (dropped int) {
 	return dropped
 }
 
-// Trim sets the limit for free large slices, and drops as many bytes as nobody has needed since its last call. It
-// returns the number of bytes that are left.
+// Trim sets the limit for free large slices, and drops as many bytes as have gone unused since the last call. It
+// returns the number of bytes left.
 func Trim(limit int) (kept int) {
 	large.mu.Lock()
 	defer large.mu.Unlock()
@@ -93,7 +93,7 @@ func Purge() {
 	large.shrink(0)
 }
 
-// Values implements resp.Recycler. Values may stay for long, so their slices are hardly longer than new ones.
+// Values implements resp.Recycler. Values can be long-lived, so its slices are barely larger than fresh allocations.
 type Values struct{}
 
 // fitted returns the capacity for a value of n bytes.
@@ -108,7 +108,7 @@ func fitted(n int) int {
 // Make implements resp.Recycler.
 func (Values) Make(n int) []byte { return large.make(fitted(n)) }
 
-// Clone implements resp.Recycler. Unlike Make, it does not clear new memory.
+// Clone implements resp.Recycler. Unlike Make, it does not zero new memory.
 func (Values) Clone(b []byte) []byte {
 	if memory := large.take(fitted(len(b))); memory != nil {
 		return bulk.Append(memory, b)
