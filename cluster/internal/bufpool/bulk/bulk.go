@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// RecycledBytes is the length of the longest entry or frame whose memory is used again. A longer one never changes, so
-// it can be shared without a copy.
+// RecycledBytes is the size of the largest entry or frame whose memory is reused. Anything larger is immutable, so it
+// can be shared without copying.
 const RecycledBytes = 4 << 20
 
-// ShortBytes takes the place of RecycledBytes for users of the packages peer and replica that do not ask for more.
+// ShortBytes replaces RecycledBytes for users of packages peer and replica that don't opt in to the higher limit.
 const ShortBytes = 256 << 10
 
 const (
-	stepBytes = 256 << 10 // are copied at once, in less than a millisecond
+	stepBytes = 256 << 10 // copied in one step, which takes less than a millisecond
 	pageBytes = 4 << 10
 )
 
-// Copy is the built-in function copy, for slices that do not overlap unless they begin at the same byte or dst begins earlier.
+// Copy is like the built-in copy. If the slices overlap, dst must not start after src.
 func Copy(dst, src []byte) {
 	for len(dst) > 0 && len(src) > 0 {
 		dst, src = step(dst, src)
 	}
 }
 
-// step copies the beginning of src, and returns the rest of both slices. The scheduler can interrupt a goroutine at its call.
+// step copies the start of src, and returns the rest of both slices. Calling it gives the scheduler a preemption point.
 //
 //go:noinline
 func step(dst, src []byte) (_, _ []byte) {
@@ -35,7 +35,7 @@ func step(dst, src []byte) (_, _ []byte) {
 	return dst[n:], src[n:]
 }
 
-// Append is the built-in function append, for a dst that usually has room.
+// Append is like the built-in append, for a dst that usually has enough capacity.
 func Append(dst, src []byte) []byte {
 	if len(src) < pageBytes {
 		return append(dst, src...)
@@ -56,8 +56,8 @@ func Clone(b []byte) []byte {
 	return c
 }
 
-// Make returns make([]byte, length, capacity) for a caller that cannot copy in steps. It touches the pages of a long slice, because
-// their first use takes more than half of the time of a copy.
+// Make is like make([]byte, length, capacity), for a caller that cannot copy in steps. It touches every page of a long
+// slice up front, because page faults account for more than half the time of a copy.
 func Make(length, capacity int) []byte {
 	b := make([]byte, capacity)
 	for i := stepBytes; i < capacity; i += pageBytes {

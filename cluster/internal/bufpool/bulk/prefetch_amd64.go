@@ -1,10 +1,10 @@
 package bulk
 
-// prefetchBytes is how far the prefetches of copyLines are ahead of its copy.
+// prefetchBytes is how far ahead of the copy copyLines prefetches.
 const prefetchBytes = 4 << 10
 
-// copyAhead copies the beginning of src, at most stepBytes, and returns its length. It leaves the end, which it has
-// prefetched, and short slices to the built-in function.
+// copyAhead copies up to stepBytes from the start of src, and returns the number of bytes copied. It leaves short
+// slices and the tail, which it has already prefetched, to the built-in copy.
 func copyAhead(dst, src []byte) int {
 	const lineBytes, least = 64, 2 * prefetchBytes
 	n := min(min(len(dst), len(src))-prefetchBytes, stepBytes) &^ (lineBytes - 1)
@@ -15,7 +15,7 @@ func copyAhead(dst, src []byte) int {
 	return n
 }
 
-// copyLines copies one or more lines of 64 bytes, in ascending order.
+// copyLines copies one or more 64-byte cache lines, in ascending order.
 //
 //go:noescape
 func copyLines(dst, src *byte, n int)

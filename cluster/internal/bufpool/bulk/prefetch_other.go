@@ -2,5 +2,5 @@
 
 package bulk
 
-// copyAhead leaves all bytes to the built-in function.
+// copyAhead leaves all bytes to the built-in copy.
 func copyAhead(_, _ []byte) int { return 0 }
