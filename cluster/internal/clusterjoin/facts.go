@@ -7,38 +7,38 @@ import (
 	"duva/raft"
 )
 
-// Facts describe this node at one moment.
+// Facts describes this node at one moment.
 type Facts struct {
 	Self Process
-	Now  time.Duration // since the start of the process
+	Now  time.Duration // time since the process started
 
-	Version raft.Index // of its topology; 0: it has none
-	Members int        // in that topology
-	Listed  bool       // it is one of them
+	Version raft.Index // its topology version; 0 if it has no topology
+	Members int        // the number of members in that topology
+	Listed  bool       // this node is one of those members
 
-	Led      bool // it knows a leader of the meta group
-	Leads    bool // it is that leader
-	Votes    bool // in the meta group
-	Promised bool // its replica of the meta group has had an entry
+	Led      bool // it knows the meta group's leader
+	Leads    bool // it is the meta group's leader
+	Votes    bool // it is a voter in the meta group
+	Promised bool // its meta group replica has ever held an entry
 
-	Created   bool // this process has created its cluster
-	TakesOver bool // that cluster is taking over a dump
+	Created   bool // this process created its cluster
+	TakesOver bool // that cluster is loading an existing RDB file
 	Restoring bool // its cluster is restoring a backup
 	Written   bool // a client has written keys
 
 	Forgotten bool // the cluster has removed it
 	Abandoned bool // it is leaving its cluster
-	Stopping  bool // the process is about to end
+	Stopping  bool // the process is about to exit
 }
 
-// Unjoined reports whether the node belongs to no cluster, and looks for one.
+// Unjoined reports whether the node belongs to no cluster and is looking for one.
 func (f Facts) Unjoined() bool { return f.Self.Repl == Cluster{} }
 
-// Creating reports whether the node is creating an empty cluster, whose topology does not exist yet. A node that has
-// been removed from the cluster that it created has no topology either.
+// Creating reports whether the node is creating an empty cluster whose topology doesn't exist yet. It excludes a node
+// that was removed from the cluster that it created, which has no topology either.
 func (f Facts) Creating() bool { return f.Created && !f.TakesOver && f.Version == 0 && !f.Forgotten }
 
-// Alone reports whether the node is an empty cluster of its own, which it may leave.
+// Alone reports whether the node is an empty single-node cluster, which it is free to leave.
 func (f Facts) Alone() bool {
 	return f.Members == 1 && f.Listed && !f.TakesOver && !f.Restoring && !f.Written
 }
@@ -49,19 +49,19 @@ func (f Facts) Free() bool { return f.Unjoined() || f.Alone() }
 // Order is the next step of CLUSTER MEET or CLUSTER RESET.
 type Order uint8
 
-// The orders.
+// The possible orders.
 const (
-	Refuse        Order = iota // reply with the error
+	Refuse        Order = iota // reply with an error
 	AwaitCreation              // decide again when the node is no longer Creating
 	Move                       // MEET: join the cluster of the other node
 	Invite                     // MEET: ask the other node to join this cluster
-	Readmit                    // MEET: the common cluster may have removed either node, which only its leader knows
+	Readmit                    // MEET: same cluster, but only its leader knows if either node was removed
 	Resign                     // RESET: have the cluster forget this node, and decide again
-	AwaitRelease               // RESET: decide again when no group needs the vote of this node
-	Renew                      // RESET: become an empty cluster of one
+	AwaitRelease               // RESET: decide again when no group needs this node's vote
+	Renew                      // RESET: become an empty single-node cluster
 )
 
-// Meet decides CLUSTER MEET from the answer of the other node. A node that is Free joins the cluster of the other.
+// Meet decides how to handle CLUSTER MEET, given the other node's answer. A Free node joins the other's cluster.
 func (f Facts) Meet(c *Contact) (_ Order, refusal string) {
 	switch {
 	case c.Err == nil && otherMode(c.From.Shards, f.Self.Shards):
@@ -88,11 +88,11 @@ func (f Facts) Meet(c *Contact) (_ Order, refusal string) {
 // Duties are the reasons for which CLUSTER RESET may have to wait.
 type Duties struct {
 	Holds   bool // the node has a replica of a shard
-	Votes   bool // in some group
-	Awaited bool // an earlier command waits until the node is a member
+	Votes   bool // the node is a voter in some group
+	Awaited bool // an earlier command is waiting for the node to become a member
 }
 
-// Reset decides CLUSTER RESET.
+// Reset decides how to handle CLUSTER RESET.
 func (f Facts) Reset(d Duties) (_ Order, refusal string) {
 	switch {
 	case f.Creating() && !d.Awaited:
@@ -109,8 +109,8 @@ func (f Facts) Reset(d Duties) (_ Order, refusal string) {
 	return Renew, ""
 }
 
-// RemovedBy reports whether some answers prove that the cluster has removed this node. Only a member that knows a
-// leader of the meta group has a recent topology. If those disagree, one of them lags, so nothing is proved yet.
+// RemovedBy reports whether the answers prove that the cluster has removed this node. Only members that know the meta
+// group's leader have a recent topology. If they disagree, one of them is lagging, so nothing is proved yet.
 func (f Facts) RemovedBy(contacts []Contact) (removed bool) {
 	isSelf := func(m Address) bool { return m.Node == f.Self.Node }
 	for _, c := range contacts {

@@ -10,58 +10,58 @@ import (
 
 const (
 	pollPeriod     = 250 * time.Millisecond
-	leaderlessTime = 3 * time.Second // after which a node without a topology gives up a cluster that has no leader
-	newcomersTime  = 5 * time.Second // for which a closed shard waits until the new processes are members
-	silenceTime    = 5 * time.Second // without a result, after which the log names the addresses that do not answer
+	leaderlessTime = 3 * time.Second // a node without a topology leaves a leaderless cluster after this
+	newcomersTime  = 5 * time.Second // how long a closed shard waits for new processes to become members
+	silenceTime    = 5 * time.Second // after this long without a result, silent addresses are logged
 )
 
-// QuorumLossCheck finds the Raft groups in memory that have lost their majority for good. With --storage memory, a
-// restart loses all replicas of a node. A group without a majority can never elect a leader again, and its survivors
-// may lack acknowledged writes. So it begins anew, without keys. But a partition looks the same at first, and a group
-// that began anew during one would have two leaders. Therefore a Poll asks the address of each member:
+// QuorumLossCheck finds the in-memory Raft groups that have permanently lost their quorum. With --storage memory, a
+// restart loses all of a node's replicas. A group without a quorum can never elect a leader again, and its survivors
+// may be missing acknowledged writes, so it starts over without keys. But a partition looks the same at first, and a
+// group that started over during one would have two leaders. A Poll therefore asks each member's address:
 //
 //	the member answers    its answer describes its replicas
-//	another node answers  the member has ended, because an address has one process at a time
-//	nobody answers        the poll has no result: the member may still serve clients behind a partition
+//	another node answers  the member has exited, because an address has only one process at a time
+//	nobody answers        the poll has no result: the member may still be serving clients behind a partition
 //
-// A group is lost if two polls in a row find the same replicas, and none of them can be elected. For a shard, the
-// leader of the meta group polls, closes the shard, and opens it when all members have dropped their replicas: see
-// topology.Shard.Closed. For the meta group each survivor does so itself. It drops all replicas, and leaves the cluster
-// when all others have dropped theirs. Until then it keeps the new processes from creating a cluster.
+// A group is lost if two consecutive polls find the same replicas, and none of them can be elected. For a shard, the
+// meta group's leader polls, closes the shard, and reopens it once all members have dropped their replicas; see
+// topology.Shard.Closed. For the meta group, each survivor polls on its own. It drops all its replicas, and leaves the
+// cluster once all other survivors have dropped theirs. Until then, it keeps the new processes from creating a cluster.
 type QuorumLossCheck struct {
-	Dissolved bool          // the meta group is lost, and this node drops its replicas
+	Dissolved bool          // the meta group is lost, and this node is dropping its replicas
 	Entered   time.Duration // when this node entered the cluster
 
-	next         time.Duration // when to ask again
-	last, before *Poll         // the latest ones with a result; nil: none
-	members      memberList    // from another survivor, which has a later topology than this node
+	next         time.Duration // when to poll again
+	last, before *Poll         // the last two polls that had a result; nil if none
+	members      memberList    // from another survivor whose topology is newer than this node's
 
-	led      time.Duration // when this node last knew a leader of the meta group, or entered
-	held     time.Duration // since when closed shards wait for newcomers; 0: they do not
-	answered time.Duration // when a poll last had a result, or was not needed
-	told     string        // the silent addresses that the log has named since then
+	led      time.Duration // when this node last knew the meta group's leader, or entered the cluster
+	held     time.Duration // since when closed shards have been waiting for newcomers; 0 if they aren't
+	answered time.Duration // when a poll last had a result, or no poll was needed
+	told     string        // the silent addresses that have been logged since then
 }
 
 // Task is the next step of a QuorumLossCheck.
 type Task uint8
 
-// The tasks.
+// The possible tasks.
 const (
 	Rest        Task = iota
 	CallSilent       // call the addresses of silent members: see Discovery.Called
-	PollAll          // ask the addresses of QuorumLossCheck.NewPoll
-	TellSilent       // tell the operator of QuorumLossCheck.Silent
+	PollAll          // ask the addresses returned by QuorumLossCheck.NewPoll
+	TellSilent       // report QuorumLossCheck.Silent to the operator
 	RenewShards      // propose QuorumLossCheck.Renewal
 	Dissolve         // drop all replicas, and set Dissolved
 	StartOver        // leave the cluster, and look for the one that replaces it
 )
 
-// Enter notes that this node has entered a cluster.
+// Enter records that this node has entered a cluster.
 func (s *QuorumLossCheck) Enter(now time.Duration) {
 	*s = QuorumLossCheck{Entered: now, led: now, answered: now}
 }
 
-// Due reports whether it is time for Next. The node calls it at each beat.
+// Due reports whether it is time to call Next. The node calls it on every beat.
 func (s *QuorumLossCheck) Due(f Facts) bool {
 	if f.Led {
 		s.led = f.Now
@@ -69,7 +69,7 @@ func (s *QuorumLossCheck) Due(f Facts) bool {
 	return f.Now >= s.next && !f.Forgotten && !f.Stopping && !f.Abandoned
 }
 
-// Next returns the periodic task. unled reports whether some shard has no leader.
+// Next returns the next periodic task. unled says whether any shard has no leader.
 func (s *QuorumLossCheck) Next(f Facts, unled bool) Task {
 	s.next = f.Now + pollPeriod
 	switch {
@@ -84,13 +84,13 @@ func (s *QuorumLossCheck) Next(f Facts, unled bool) Task {
 	return CallSilent
 }
 
-// Judge takes a poll whose answers have all come.
+// Judge evaluates a completed poll.
 func (s *QuorumLossCheck) Judge(f Facts, c *Poll) Task {
 	c.ended = f.Now
 	switch {
 	case c.cluster != f.Self.Repl || f.Abandoned:
 		return Rest
-	case s.Dissolved && c.led: // the cluster has continued with members that this node has never known
+	case s.Dissolved && c.led: // the cluster has continued with members that this node never knew about
 		return StartOver
 	case c.newer.version > s.members.version:
 		s.members = c.newer
@@ -126,20 +126,20 @@ func (s *QuorumLossCheck) noteSilent(silent []string, now time.Duration) Task {
 	return TellSilent
 }
 
-// Silent returns the addresses that have kept the polls from having a result for a while.
+// Silent returns the addresses that have been preventing polls from reaching a result for a while.
 func (s *QuorumLossCheck) Silent() string { return s.told }
 
-// Follows reports whether this node starts over when another one has dissolved the cluster. It does so if it makes no
-// polls of its own.
+// Follows reports whether this node starts over when another node has dissolved the cluster. That is the case if it
+// doesn't poll on its own.
 func (f Facts) Follows() bool { return (f.Forgotten || f.Version == 0) && !f.Led && !f.Abandoned }
 
-// NeedsNewID reports whether a node that starts over must change its id. One that has never had an entry has promised
-// nothing. It may find the same cluster again, whose connections to the old id would bring it the entries of another
-// replica.
+// NeedsNewID reports whether a node that starts over must change its ID. A node that has never held an entry has made
+// no promises. Any other node may find the same cluster again, whose connections to the old ID would deliver entries
+// meant for a different replica.
 func (s *QuorumLossCheck) NeedsNewID(f Facts) bool { return s.Dissolved || f.Forgotten || f.Promised }
 
-// Renewal returns the entry that closes the lost shards, and opens those of which no member has a replica any more.
-// It returns nil if there are none.
+// Renewal returns the entry that closes the lost shards, and reopens those that no member has a replica of anymore. It
+// returns nil if there are no such shards.
 func (s *QuorumLossCheck) Renewal(t *topology.Topology, now time.Duration) *topology.Entry {
 	c := s.last
 	if c.version != t.Version {
@@ -151,7 +151,7 @@ func (s *QuorumLossCheck) Renewal(t *topology.Topology, now time.Duration) *topo
 		case !c.allIn(groupOf(i), shard.Branch+FirstBranch):
 		case shard.Closed() && !s.awaitsNewcomers(t, now):
 			places = append(places, topology.Place{Shard: i, Want: c.foundersOf(t, i)})
-		case shard.Splitting && c.lost(groupOf(i), s.before): // its children may live, and the next polls judge them
+		case shard.Splitting && c.lost(groupOf(i), s.before): // its children may be alive; later polls will check them
 			return &topology.Entry{Kind: topology.SplitDoneEntry, Places: []topology.Place{{Shard: i}}}
 		case !shard.Closed() && c.lost(groupOf(i), s.before):
 			places = append(places, topology.Place{Shard: i})
@@ -163,8 +163,8 @@ func (s *QuorumLossCheck) Renewal(t *topology.Topology, now time.Duration) *topo
 	return &topology.Entry{Kind: topology.BranchEntry, Base: c.version, Places: places}
 }
 
-// awaitsNewcomers reports whether closed shards should wait, because they would have too few copies without the nodes
-// that are joining.
+// awaitsNewcomers reports whether closed shards should wait for joining nodes, without which they would have too few
+// replicas.
 func (s *QuorumLossCheck) awaitsNewcomers(t *topology.Topology, now time.Duration) bool {
 	if !s.last.findsJoining(t) || len(s.last.answers) >= t.Factor {
 		return false

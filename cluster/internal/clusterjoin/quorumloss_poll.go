@@ -11,43 +11,43 @@ import (
 	"duva/raft"
 )
 
-// The branches of a volatile replica. A node begins in branch 0, in which no group runs, and stays there until it knows
-// a better one. For shards that is topology.Shard.Branch + FirstBranch.
+// The branches of an in-memory replica. A node starts in branch 0, in which no group runs, and stays there until it
+// learns a better one. For a shard, that is topology.Shard.Branch + FirstBranch.
 const (
 	FirstBranch     = 1
-	DissolvedBranch = math.MaxUint32 // of all groups, after the meta group has lost its majority
+	DissolvedBranch = math.MaxUint32 // used for all groups after the meta group has lost its quorum
 )
 
 const metaGroup raft.Group = 0
 
 func groupOf(shard int) raft.Group { return raft.Group(shard + 1) }
 
-// ReplicaStates is the answer of a member to a Poll, as JSON.
+// ReplicaStates is a member's answer to a Poll. It is sent as JSON.
 type ReplicaStates struct {
-	Version raft.Index      // of its topology
+	Version raft.Index      // its topology version
 	Groups  []raft.Standing // by group
 }
 
-// memberList has the members of a version of the topology.
+// memberList holds the members in one version of the topology.
 type memberList struct {
 	version raft.Index
 	members []Address
 }
 
-// Poll is one question of a QuorumLossCheck to all members.
+// Poll is one round in which a QuorumLossCheck asks all members for their state.
 type Poll struct {
 	cluster      Cluster
-	version      raft.Index // of the topology whose members it asks
+	version      raft.Index // the topology version whose members are asked
 	began, ended time.Duration
 
-	answers   map[raft.NodeID]ReplicaStates // the members that have answered, and this node
-	silent    []string                      // addresses
-	newcomers []raft.NodeID                 // the nodes that have answered in place of members
-	led       bool                          // an answering member knows a leader of the meta group
-	newer     memberList                    // the latest one among those of the answering members
+	answers   map[raft.NodeID]ReplicaStates // from this node and the members that answered
+	silent    []string                      // the addresses that didn't answer
+	newcomers []raft.NodeID                 // the nodes that answered instead of members
+	led       bool                          // an answering member knows the meta group's leader
+	newer     memberList                    // the newest member list among the answers
 }
 
-// NewPoll begins a poll from the members and the replica states of this node, and returns the members to ask.
+// NewPoll starts a poll, given this node's member list and replica states, and returns the members to ask.
 func (s *QuorumLossCheck) NewPoll(f Facts, members []Address, own ReplicaStates) (*Poll, []Address) {
 	r := s.members
 	if r.version <= f.Version {
@@ -58,7 +58,7 @@ func (s *QuorumLossCheck) NewPoll(f Facts, members []Address, own ReplicaStates)
 	return p, slices.DeleteFunc(slices.Clone(r.members), func(m Address) bool { return m.Node == f.Self.Node })
 }
 
-// Add records the answer from the address of a member. t is nil if it has not described all its replicas.
+// Add records the answer from a member's address. t is nil if the answer doesn't describe all of its replicas.
 func (p *Poll) Add(member Address, answer *Contact, t *ReplicaStates) {
 	switch {
 	case answer.Err != nil:
@@ -75,11 +75,11 @@ func (p *Poll) Add(member Address, answer *Contact, t *ReplicaStates) {
 	}
 }
 
-// standings returns the replicas of a group, in the order of their nodes.
+// standings returns the states of a group's replicas, sorted by node ID.
 func (p *Poll) standings(g raft.Group) []raft.Standing {
 	all := make([]raft.Standing, len(p.answers))
 	for i, id := range slices.SortedFunc(maps.Keys(p.answers), topology.Compare) {
-		if groups := p.answers[id].Groups; int(g) < len(groups) { // it may not know of a split
+		if groups := p.answers[id].Groups; int(g) < len(groups) { // the node may not know about a split
 			all[i] = groups[g]
 		}
 	}
@@ -91,15 +91,15 @@ func (p *Poll) allIn(g raft.Group, branch uint32) bool {
 	return !slices.ContainsFunc(p.standings(g), func(s raft.Standing) bool { return s.Branch != branch })
 }
 
-// lost reports whether a group can never have a leader again. The answers of one poll come at different times, but if
-// they equal those of the poll before, they were all true at one moment.
+// lost reports whether a group can never have a leader again. The answers in one poll arrive at different times, but if
+// they match the previous poll's, there was a moment at which they were all true.
 func (p *Poll) lost(g raft.Group, before *Poll) bool {
 	all := p.standings(g)
 	return before != nil && before.version == p.version && reflect.DeepEqual(before.standings(g), all) &&
 		!raft.Survives(all)
 }
 
-// allDissolved reports whether all answering members have dissolved the cluster, and run no replica any more.
+// allDissolved reports whether all answering members have dissolved the cluster and stopped all their replicas.
 func (p *Poll) allDissolved() bool {
 	runs := func(s raft.Standing) bool { return s.Branch != 0 && s.Branch != DissolvedBranch }
 	for _, t := range p.answers {
@@ -110,13 +110,13 @@ func (p *Poll) allDissolved() bool {
 	return p.allIn(metaGroup, DissolvedBranch)
 }
 
-// findsJoining reports whether a node that is no member yet has answered in place of one.
+// findsJoining reports whether a node that is not a member yet has answered instead of a member.
 func (p *Poll) findsJoining(t *topology.Topology) bool {
 	return slices.ContainsFunc(p.newcomers, func(id raft.NodeID) bool { return t.Member(id) == nil })
 }
 
-// foundersOf returns the first replicas of a shard that begins anew: an odd number of the answering members. It prefers
-// those that should hold the shard, and avoids those that are being drained. Placement evens out the shares later.
+// foundersOf returns the initial replicas of a shard that starts over: an odd number of the answering members. It
+// prefers members that should hold the shard, and avoids those being drained. Placement rebalances later.
 func (p *Poll) foundersOf(t *topology.Topology, shard int) (want []topology.Want) {
 	var wanted, others, draining []raft.NodeID
 	for i := range t.Members {

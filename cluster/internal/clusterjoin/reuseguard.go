@@ -3,39 +3,42 @@ package clusterjoin
 import "time"
 
 const (
-	// ListenTime is the time for which a node that creates a cluster alone serves no keys. It cannot tell its first
-	// start from one after the loss of its disk. An earlier cluster calls its address at least twice meanwhile.
+	// ListenTime is how long a node that creates a single-node cluster waits before serving keys. It cannot tell
+	// whether this is its first startup or it has lost its disk. An earlier cluster would call its address at least
+	// twice during this time.
 	ListenTime = 500 * time.Millisecond
 
 	callPeriod  = 150 * time.Millisecond
-	newNodeTime = 5 * time.Second // after the start, in which a call vacates even a node with keys
+	newNodeTime = 5 * time.Second // this soon after startup, a call vacates even a node that has keys
 )
 
-// ReuseGuard keeps an empty cluster of one from serving the clients of another cluster. A node that was removed and
-// reset, or that has lost its disk and was started without join, still has its old address. Clients and load balancers
-// may still come there. They would find no keys, and their writes would never reach the real cluster.
+// ReuseGuard keeps an empty single-node cluster from serving another cluster's clients. A node that was removed and
+// reset, or that lost its disk and was started without join, still has its old address, so clients and load balancers
+// may still connect to it. They would find no keys, and their writes would never reach the real cluster.
 //
-// Such a node is called vacated. It refuses the commands of clients until it gets CLUSTER ADDSLOTS or meets another
-// node, as a node of Redis does. A node without its disk cannot know its past, so the cluster calls the addresses of
-// its missing members.
+// Such a node is called vacated. Like a Redis node, it rejects client commands until it receives CLUSTER ADDSLOTS or
+// meets another node. A node that has lost its disk cannot know its past, so the cluster calls the addresses of its
+// missing members.
 type ReuseGuard struct {
 	Vacated bool
-	Claimed bool // this process has got CLUSTER ADDSLOTS
+	Claimed bool // this process has received CLUSTER ADDSLOTS
 
-	listens time.Duration // the end of ListenTime
-	calls   time.Duration // when to call the missing members next
+	listens time.Duration // when ListenTime ends
+	calls   time.Duration // when to next call the missing members
 }
 
-// Listen begins ListenTime.
+// Listen starts the ListenTime period.
 func (g *ReuseGuard) Listen(now time.Duration) { g.listens = now + ListenTime }
 
-// Listening reports whether a node whose cluster has so many members still waits for the call of an earlier cluster.
+// Listening reports whether the node is still waiting for a call from an earlier cluster. members is its cluster's
+// size.
 func (g *ReuseGuard) Listening(members int, now time.Duration) bool {
 	return now < g.listens && !g.Claimed && members < 2
 }
 
-// Calls reports whether this node should now call the addresses of missing members. The leader of the meta group does.
-// If it is missing itself, each node does that is connected to a majority. linked counts the connected members.
+// Calls reports whether this node should call the addresses of missing members now. Normally the meta group's leader
+// does that. If the leader itself is missing, every node that is connected to a majority does. linked is the number of
+// connected members.
 func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
 	standsIn := !leaderLinked && 2*(linked+1) > f.Members
 	if f.Now < g.calls || !f.Leads && !standsIn {
@@ -45,8 +48,8 @@ func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
 	return true
 }
 
-// Missed takes such a call from another cluster, and reports whether it has vacated this node. A node that has served
-// keys for more than a moment continues, because it has probably only inherited the address.
+// Missed handles such a call from another cluster, and reports whether it has vacated this node. A node that has been
+// serving keys for more than a moment carries on, because it has probably just inherited the address.
 func (g *ReuseGuard) Missed(f Facts, by Process) bool {
 	fresh := f.Created && f.Members < 2 && (f.Now < newNodeTime || !f.Written)
 	if !fresh || g.Vacated || g.Claimed || by.Shards != f.Self.Shards {
