@@ -1,8 +1,8 @@
-// Package auditlog decides what the audit log has: which commands, which of their arguments, and how many lines.
+// Package auditlog decides what goes into the audit log: which commands, which of their arguments, and how many lines.
 //
-// A session makes a Record when it accepts or refuses such a command, and another one if the command fails. The node
-// adds the client's address and writes the line. So only the client's node logs a command, and the replay of a log
-// entry logs nothing.
+// A session creates a Record when it accepts or refuses an audited command, and another if the command fails. The node
+// adds the client's address and writes the line. As a result, only the client's own node logs a command, and replaying
+// a log entry logs nothing.
 package auditlog
 
 import (
@@ -10,14 +10,14 @@ import (
 	"duva/cluster/internal/command/trait"
 )
 
-// Outcome says what has become of an action.
+// Outcome says what happened to an action.
 type Outcome string
 
-// The outcomes.
+// The possible outcomes.
 const (
-	Accepted Outcome = "accepted" // it runs next, or has run in a script
-	Refused  Outcome = "refused"  // it does not run, for example because the user lacks the right
-	Failed   Outcome = "failed"   // it was accepted, and has ended with an error
+	Accepted Outcome = "accepted" // it is about to run, or has run in a script
+	Refused  Outcome = "refused"  // it won't run, for example because the user has no permission
+	Failed   Outcome = "failed"   // it was accepted, but ended with an error
 )
 
 // Record is one line of the audit log.
@@ -25,19 +25,19 @@ type Record struct {
 	Kind
 	DB      int
 	Command string // the result of Show, or an HTTP request
-	Error   string // only the first word or the status, because the rest may repeat a secret
-	Script  string // the digest of the script, or the name of the function, that has sent the command
+	Error   string // only the first word or the HTTP status, because the rest may echo a secret
+	Script  string // the digest of the script, or the name of the function, that issued the command
 }
 
-// Kind is what records must share to count against the same limit. So refused attempts cannot hide an accepted command,
-// nor one user another.
+// Kind is the key by which records are rate-limited. Refused attempts therefore cannot crowd out an accepted command,
+// and one user cannot crowd out another.
 type Kind struct {
-	Action  string // the name of a command, as in COMMAND LIST, or the path of an HTTP route
+	Action  string // a command name as in COMMAND LIST, or the path of an HTTP route
 	Outcome Outcome
-	User    string // "": the client has not authenticated
+	User    string // "" if the client has not authenticated
 }
 
-// Audited reports for each command of a table, by its ID, whether the audit log has it.
+// Audited reports, for each command ID in a table, whether the command is audited.
 func Audited(table *cache.Table) []bool {
 	all := make([]bool, len(table.All()))
 	for id, cmd := range table.All() {
@@ -46,7 +46,7 @@ func Audited(table *cache.Table) []bool {
 	return all
 }
 
-// Exempt reports whether the log omits an audited command, because it only reads with these arguments.
+// Exempt reports whether an audited command is left out of the log because these arguments make it read-only.
 func Exempt(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Name == "ft.config" && len(args) > 1 && cache.Is(args[1], "get") ||
 		cmd.Name == "acl|log" && (len(args) < 3 || !cache.Is(args[2], "reset"))

@@ -2,20 +2,21 @@ package auditlog
 
 import "slices"
 
-// maxLines is the number of records of one Kind between two calls of Limiter.Reset. Further ones are only counted.
+// maxLines is the number of records of one Kind that are logged between calls to Limiter.Reset. The rest are only
+// counted.
 const maxLines = 100
 
-// Count is a number of records.
+// Count is the number of records of one Kind.
 type Count struct {
 	Kind
 	Records int
 }
 
-// Limiter keeps a flood of commands from filling the log. The users and commands of the server bound its size. The zero
-// value is ready for use.
+// Limiter keeps a flood of commands from filling the log. Its size is bounded by the number of users and commands. The
+// zero value is ready to use.
 type Limiter struct{ seen []Count }
 
-// Admit counts a record, and reports whether it gets a line.
+// Admit counts a record, and reports whether it should be logged.
 func (l *Limiter) Admit(k Kind) bool {
 	i := slices.IndexFunc(l.seen, func(c Count) bool { return c.Kind == k })
 	if i < 0 {
@@ -25,7 +26,7 @@ func (l *Limiter) Admit(k Kind) bool {
 	return l.seen[i].Records <= maxLines
 }
 
-// Reset begins the next second, and returns the records that have got no line.
+// Reset starts the next one-second window, and returns the counts of the records that were not logged.
 func (l *Limiter) Reset() (omitted []Count) {
 	for _, c := range l.seen {
 		if c.Records > maxLines {

@@ -9,20 +9,20 @@ import (
 	"duva/config"
 )
 
-// Limits of Show, which counts the rest.
+// Limits for Show, which only counts what exceeds them.
 const (
 	maxArgs     = 32
 	maxArgBytes = 128
 )
 
 var (
-	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`) // printable, without quotes, parentheses and backslashes
+	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`) // printable, with no quotes, parentheses or backslashes
 	userName  = regexp.MustCompile(`^[^<>#!\s]\S*$`)
 	openRule  = regexp.MustCompile(`^(?i:[-+~%&]\S*|db=[\d,]+|on|off|nopass|clearselectors|` +
 		`all(keys|channels|commands|dbs)|nocommands|reset(pass|keys|channels|dbs)?)$`)
 )
 
-// Show returns a command as one line of printable ASCII without secrets. name is that of its row.
+// Show formats a command as one line of printable ASCII, with secrets redacted. name is its name in the command table.
 func Show(name string, args [][]byte) string {
 	var line []byte
 	for i, arg := range args[:min(len(args), maxArgs)] {
@@ -50,11 +50,11 @@ func Show(name string, args [][]byte) string {
 	return string(line[1:])
 }
 
-// Shows reports whether an argument is known to be no secret. After a typing error a secret may stand anywhere, so a
-// command that can have one shows only what it recognizes.
+// Shows reports whether argument i is known not to be a secret. A typo can put a secret in any position, so a command
+// that may contain one shows only the arguments that are recognized.
 func Shows(name string, args [][]byte, i int) bool {
 	if name == "replicaof" || name == "slaveof" || name == "cluster|meet" {
-		return !bytes.Contains(args[i], []byte("@")) // a URL with a password in place of the host
+		return !bytes.Contains(args[i], []byte("@")) // a URL with a password may have been given as the host
 	}
 	if i < 2 {
 		return true
@@ -73,8 +73,8 @@ func Shows(name string, args [][]byte, i int) bool {
 	return name != "function|restore" || i > 2
 }
 
-// openRules reports whether an argument of ACL SETUSER has only rules without a password. A selector has several rules
-// in parentheses, and may span arguments.
+// openRules reports whether an ACL SETUSER argument consists only of rules that contain no password. A selector holds
+// several rules in parentheses, and may span arguments.
 func openRules(arg []byte) bool {
 	seen := 0
 	for rule := range bytes.FieldsSeq(bytes.TrimSuffix(bytes.TrimPrefix(arg, []byte("(")), []byte(")"))) {
@@ -82,14 +82,14 @@ func openRules(arg []byte) bool {
 			return false
 		}
 		seen += len(rule)
-		if seen >= maxArgBytes { // Show cuts off the rest
+		if seen >= maxArgBytes { // Show truncates the rest
 			break
 		}
 	}
 	return true
 }
 
-// secretValue reports whether a value in CONFIG SET may have a secret. A URL can have one in its user or its query.
+// secretValue reports whether a CONFIG SET value may contain a secret. A URL can have one in its user info or query.
 func secretValue(setting, value []byte) bool {
 	return config.IsSecret(string(setting)) || cache.Is(setting, "user") || bytes.ContainsAny(value, "@?")
 }
