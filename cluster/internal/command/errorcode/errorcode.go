@@ -1,5 +1,5 @@
-// Package errorcode tells the server's own error codes from those of scripts. A code is the first word of an error, so
-// that of a script may be a key or a value, as in redis.error_reply(KEYS[1] .. " is locked").
+// Package errorcode distinguishes the server's own error codes from those made up by scripts. An error's code is its
+// first word, so a script's code may be a key or a value, as in redis.error_reply(KEYS[1] .. " is locked").
 package errorcode
 
 import (
@@ -8,12 +8,13 @@ import (
 	"strings"
 )
 
-// own lists the codes of the server and of Redis.
+// own lists the codes used by this server and by Redis.
 var own = strings.Fields(`ASK BUSY BUSYGROUP BUSYKEY CLUSTERDOWN CROSSSLOT DENIED ERR EXECABORT INPROG INVALIDOBJ IOERR
 	LOADING MASTERDOWN MISCONF MOVED NOAUTH NOGOODSLAVE NOGROUP NOMASTERLINK NOPERM NOPROTO NOQUORUM NOREPLICAS NOSCRIPT
 	NOTBUSY OOM ORIGIN READONLY TESTFAILED TRYAGAIN UNBLOCKED UNKILLABLE UNKNOWN WRONGPASS WRONGTYPE`)
 
-// HideOthers returns a text of INFO in which the line errorstat_other has the sum of all codes but the server's own.
+// HideOthers returns INFO output in which all codes other than the server's own are summed into one errorstat_other
+// line.
 func HideOthers(info string) string {
 	const start, middle = "errorstat_", ":count="
 	var lines []string
