@@ -1,5 +1,5 @@
-// Package handler has the few functions that the handlers of server commands share, in packages node and origincache.
-// They parse a common argument or write a common reply, so that all commands give the same texts.
+// Package handler holds a few helpers shared by the command handlers in packages node and origincache. They parse
+// common arguments and write common replies, so that all commands use the same messages.
 package handler
 
 import (
@@ -10,11 +10,11 @@ import (
 	"duva/resp"
 )
 
-// LongestWait bounds a timeout or a pause, because timers cannot run longer.
+// LongestWait caps a timeout or pause, because timers cannot run longer.
 const LongestWait = 100 * 365 * 24 * time.Hour
 
-// ParseTimeout parses a timeout in milliseconds. It is LongestWait at most. If the argument is wrong, ParseTimeout
-// writes the error and returns false.
+// ParseTimeout parses a timeout in milliseconds, capped at LongestWait. If the argument is invalid, it writes an error
+// reply and returns false.
 func ParseTimeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 	millis, ok := cache.ParseInt(arg)
 	switch {
@@ -28,10 +28,10 @@ func ParseTimeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 	return time.Duration(min(millis, LongestWait.Milliseconds())) * time.Millisecond, true
 }
 
-// ErrorOr returns write if err is nil, or else a function that appends the error behind the prefix.
+// ErrorOr returns write if err is nil. Otherwise it returns a function that replies with prefix followed by the error.
 func ErrorOr(prefix string, err error, write func(*resp.Reply)) func(*resp.Reply) {
 	if err != nil {
-		if strings.HasPrefix(err.Error(), "UNKNOWN ") { // clients must see that this is no failure
+		if strings.HasPrefix(err.Error(), "UNKNOWN ") { // clients must see that the command may have succeeded
 			prefix = ""
 		}
 		return func(r *resp.Reply) { r.Error(prefix + err.Error()) }
