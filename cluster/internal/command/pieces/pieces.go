@@ -1,7 +1,8 @@
-// Package pieces holds the replies of another node in the pieces in which they have arrived.
+// Package pieces buffers another node's replies in the pieces in which they arrived.
 //
-// One buffer would have to grow by copies, and would stay whole until its last reply has been passed on. So a long
-// answer would take about four times its size. Here each piece becomes garbage as soon as it has been read.
+// A single buffer would have to grow by copying, and could not be freed until its last reply had been passed on, so a
+// long response would take about four times its size in memory. Here, each piece becomes garbage as soon as it has been
+// read.
 package pieces
 
 import (
@@ -10,15 +11,15 @@ import (
 	"duva/resp"
 )
 
-// Replies is a queue of well-formed replies. Its reader must not go beyond the complete ones.
+// Replies is a queue of well-formed replies. The caller must not read beyond the complete ones.
 type Replies struct {
-	first    []byte // the unread bytes of the first piece; most answers have no other
+	first    []byte // the unread part of the first piece; most responses have only one
 	later    [][]byte
 	scanner  resp.Scanner
 	complete int
 }
 
-// Add appends a piece, which may end anywhere, and keeps its memory.
+// Add appends a piece, which may end anywhere. It retains the slice.
 func (r *Replies) Add(piece []byte) {
 	if len(r.first) == 0 {
 		r.first = piece
@@ -42,13 +43,13 @@ func scan(s *resp.Scanner, piece []byte) (n int, done bool) {
 	return n, done
 }
 
-// Complete returns the number of whole replies that have been added.
+// Complete returns the number of complete replies added so far.
 func (r *Replies) Complete() int { return r.complete }
 
 // Kind returns the kind of the next reply or element.
 func (r *Replies) Kind() resp.Kind { return resp.Kind(r.first[0]) }
 
-// Line removes the next line, such as an error or the header of an array, and returns it with its line end.
+// Line removes and returns the next line, such as an error or an array header, including its line ending.
 func (r *Replies) Line() (line []byte) {
 	for {
 		if end := bytes.IndexByte(r.first, '\n'); end >= 0 {
@@ -66,14 +67,14 @@ func (r *Replies) Next() (reply []byte) {
 
 // MoveNext removes the next reply or element, and appends it to another reply.
 func (r *Replies) MoveNext(to *resp.Reply) {
-	if r.Kind() == resp.KindError { // resp.Reply.Code needs it in one part
+	if r.Kind() == resp.KindError { // resp.Reply.Code needs it in one piece
 		to.Raw(r.Next())
 		return
 	}
 	r.visitNext(to.Raw)
 }
 
-// visitNext removes the next reply or element, and calls visit with its part of each piece.
+// visitNext removes the next reply or element, and calls visit for each of its fragments.
 func (r *Replies) visitNext(visit func(part []byte)) {
 	var s resp.Scanner
 	for {
@@ -85,7 +86,7 @@ func (r *Replies) visitNext(visit func(part []byte)) {
 	}
 }
 
-// take removes n bytes of the first piece.
+// take removes n bytes from the first piece.
 func (r *Replies) take(n int) []byte {
 	if len(r.first) == 0 {
 		panic("pieces: a reply is incomplete")
@@ -100,7 +101,7 @@ func (r *Replies) take(n int) []byte {
 	return taken
 }
 
-// join is append, but does not copy a part that is the only one.
+// join is like append, but returns part without copying if earlier is nil.
 func join(earlier, part []byte) []byte {
 	if earlier == nil {
 		return part
