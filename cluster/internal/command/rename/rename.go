@@ -1,10 +1,10 @@
-// Package rename implements the setting rename-command.
+// Package rename implements the rename-command setting.
 //
-// A session replaces the name of each command as soon as it is parsed. So the log, other nodes and ACL rules know only
-// the usual names, and the setting may change at a restart.
+// A session maps each command's name back to the original as soon as it is parsed. The log, other nodes and ACL rules
+// therefore see only the original names, and the setting can change across restarts.
 //
-// A script runs on all replicas, and is routed by the names in its text. So it knows no new names, and its ACL rules,
-// which the log has, deny the old ones.
+// A script runs on all replicas, and is routed by the command names in its source, so it cannot use the new names. Its
+// ACL rules, which are stored in the log, deny the original names.
 package rename
 
 import (
@@ -17,21 +17,21 @@ import (
 	"duva/config"
 )
 
-// Names are the names under which clients know the commands. They are immutable, and nil renames nothing.
+// Names maps the names that clients use to commands. It is immutable, and a nil *Names renames nothing.
 type Names struct {
 	table   *cache.Table
 	renamed []renamed
 	rules   string
-	noAlias bool // a line names RestoreAlias
+	noAlias bool // a rename-command line mentions RestoreAlias
 }
 
 type renamed struct {
 	cmd  *cache.Command
 	own  []byte // the name in the table
-	name []byte // for clients; empty: there is none
+	name []byte // the name that clients use; empty if the command is disabled
 }
 
-// New applies the lines of the setting in their order.
+// New applies the rename-command lines in order.
 func New(table *cache.Table, lines []config.Rename) (*Names, error) {
 	if len(lines) == 0 {
 		return nil, nil
@@ -61,18 +61,18 @@ func New(table *cache.Table, lines []config.Rename) (*Names, error) {
 	return n, nil
 }
 
-// onlyInRedis are dangerous commands that files of Redis disable, and that this server does not have.
+// onlyInRedis lists dangerous commands that Redis configuration files disable, but that this server doesn't have.
 var onlyInRedis = []string{"migrate", "trimslots"}
 
-// RestoreAlias is a second name of RESTORE.
+// RestoreAlias is another name for RESTORE.
 const RestoreAlias = "restore-asking"
 
-// AllowsAlias reports whether clients may use RestoreAlias. A line for either name disables it.
+// AllowsAlias reports whether clients may use RestoreAlias. Renaming either it or RESTORE disables it.
 func (n *Names) AllowsAlias() bool {
 	return n == nil || !n.noAlias && !n.Hides(n.table.Lookup([]byte("restore")))
 }
 
-// Resolve returns the name in the table for one that a client has sent, or nil if that command has another name now.
+// Resolve maps a name sent by a client to the name in the table. It returns nil if that command has been renamed.
 func (n *Names) Resolve(name []byte) []byte {
 	if n == nil || len(name) == 0 {
 		return name
@@ -88,7 +88,7 @@ func (n *Names) Resolve(name []byte) []byte {
 	return name
 }
 
-// Hides reports whether a command, or the container of a subcommand, has lost its own name. cmd may be nil.
+// Hides reports whether a command, or a subcommand's container, has been renamed or disabled. cmd may be nil.
 func (n *Names) Hides(cmd *cache.Command) bool {
 	if n == nil || cmd == nil {
 		return false
@@ -97,5 +97,5 @@ func (n *Names) Hides(cmd *cache.Command) bool {
 	return slices.ContainsFunc(n.renamed, func(r renamed) bool { return r.cmd.Name == container })
 }
 
-// Rules returns the ACL rules that deny the renamed commands, each after a blank.
+// Rules returns the ACL rules that deny the renamed commands, each preceded by a space.
 func (n *Names) Rules() string { return n.rules }
