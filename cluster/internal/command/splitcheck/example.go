@@ -7,12 +7,12 @@ import (
 	"duva/cache"
 )
 
-// An example is two keys of different slots that a client has used together. Names of keys may be secrets, so only the
-// refusal of CLUSTER SPLIT has them, at its end, and only for a user who may read all keys.
+// An example is a pair of keys in different slots that a client has used together. Key names may be secret, so they
+// appear only at the end of the CLUSTER SPLIT error, and only for a user who may read all keys.
 
 const (
 	exampleLead = ". Two of the keys are "
-	shownBytes  = 64 // of a key; the rest is left out
+	shownBytes  = 64 // longer keys are truncated
 )
 
 type example struct {
@@ -20,7 +20,7 @@ type example struct {
 	at   cache.Millis
 }
 
-// NoteKeys records two keys of a use in a shard. It copies them.
+// NoteKeys records a copy of two keys that were used together in a shard.
 func (n *Notes) NoteKeys(shard int, one, other []byte, at cache.Millis) {
 	if n.exampleSince(shard, at-resolution) != "" {
 		return
@@ -49,10 +49,10 @@ func (n *Notes) exampleSince(shard int, from cache.Millis) string {
 	return ""
 }
 
-// Example names two keys of a use of the last day in a shard, or returns "".
+// Example describes two keys that were used together in a shard within the last day, or returns "".
 func (n *Notes) Example(shard int, now cache.Millis) string { return n.exampleSince(shard, now-term) }
 
-// WithExample appends a result of Example to a refusal.
+// WithExample appends the result of Example to an error message.
 func WithExample(refusal, keys string) string {
 	if keys == "" {
 		return refusal
@@ -60,7 +60,7 @@ func WithExample(refusal, keys string) string {
 	return refusal + exampleLead + keys
 }
 
-// CutExample returns a refusal without its example, and reports whether it has one.
+// CutExample returns an error message without its example, and reports whether it had one.
 func CutExample(refusal []byte) (rest []byte, found bool) {
 	rest, _, found = bytes.Cut(refusal, []byte(exampleLead))
 	return rest, found

@@ -1,6 +1,6 @@
-// Package splitcheck remembers when clients last used a feature that the split of a shard would break.
+// Package splitcheck records when clients last used a feature that splitting a shard would break.
 //
-// Each node has its own notes, in memory. The leader of the meta group asks all nodes before a split.
+// Each node keeps its own notes in memory. The meta group's leader asks all nodes for them before a split.
 package splitcheck
 
 import (
@@ -9,10 +9,11 @@ import (
 	"duva/cache"
 )
 
-// Kind is a feature that works only within a shard.
+// Kind is a feature that works only within a single shard.
 type Kind uint8
 
-// The kinds. A sharded cluster has only Script and Watch, and the others end with the first split of a replicated one.
+// The kinds. Only Script and Watch apply to a sharded cluster. The other features stop working at a replicated
+// cluster's first split.
 const (
 	Script Kind = iota
 	Watch
@@ -45,8 +46,8 @@ var phrases = [...]string{
 func (k Kind) String() string { return phrases[k] }
 
 const (
-	term       cache.Millis = 24 * 60 * 60 * 1000 // for which a use counts
-	resolution cache.Millis = 1000                // so frequent uses seldom need the exclusive lock
+	term       cache.Millis = 24 * 60 * 60 * 1000 // how long a use is remembered
+	resolution cache.Millis = 1000                // keeps frequent uses from taking the exclusive lock
 )
 
 type use struct {
@@ -54,12 +55,12 @@ type use struct {
 	shard int
 }
 
-// Notes has the time of the last use for each kind and shard. The zero value is empty, and any goroutine may use it.
+// Notes holds the time of the last use for each kind and shard. The zero value is empty. It is safe for concurrent use.
 type Notes struct {
 	mu   sync.RWMutex
 	last map[use]cache.Millis
 
-	examples map[int]example // the last one of each shard
+	examples map[int]example // the latest example for each shard
 }
 
 // Note records a use in a shard.
@@ -83,7 +84,8 @@ func (n *Notes) since(u use, from cache.Millis) bool {
 	return used && last > from
 }
 
-// Recent describes the uses of the last day in a shard. Those of scripts and WATCH in its ancestors count, too.
+// Recent describes the features used in a shard within the last day. For scripts and WATCH, uses in the shard's
+// ancestors count too.
 func (n *Notes) Recent(l *cache.Layout, shard int, now cache.Millis) (used []string) {
 	for kind := range Kind(len(phrases)) {
 		for s, ok := shard, true; ok && (s == shard || kind <= Watch); s, ok = l.Parent(s) {
