@@ -6,8 +6,8 @@ import (
 	"duva/cache"
 )
 
-// implied has the traits that sessions take from the name of a node's command. Programs that write such rows themselves
-// rely on it, and cannot import this package. A new command needs no entry.
+// implied lists the traits that are inferred from the names of a node's commands. Programs that define such commands
+// themselves rely on this, because they cannot import this package. New commands don't need an entry.
 var implied = map[cache.Traits]string{
 	WhileSubscribed: "subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe",
 	AsksSubscribers: "pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat",
@@ -28,7 +28,7 @@ var implied = map[cache.Traits]string{
 		cluster|rebalance cluster|replicate cluster|reset cluster|reshard cluster|setslot cluster|split`,
 }
 
-// Imply gives the rows of a new table the traits that follow from their names.
+// Imply adds the traits implied by their names to the commands in a new table.
 func Imply(table *cache.Table) {
 	for traits, names := range implied {
 		for name := range strings.FieldsSeq(names) {

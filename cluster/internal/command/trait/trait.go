@@ -1,4 +1,4 @@
-// Package trait has the facts that several commands of sessions and nodes share. Their rows state them in
+// Package trait defines the properties shared by several session and node commands. Each command declares its traits in
 // [cache.Command.Traits].
 package trait
 
@@ -8,42 +8,42 @@ import (
 	"duva/cache"
 )
 
-// The traits. The first four state the reach of a command without keys: see Reach.
+// The traits. The first four declare what a keyless command affects; see Reach.
 const (
 	ThisNode  cache.Traits = 1 << (40 + iota) // the connection or the process
 	AllNodes                                  // the clients of all nodes, or state that the nodes share
 	AllShards                                 // the keys of the whole cluster
-	ItsKeys                                   // the shards of the keys or the slot that it names
+	ItsKeys                                   // the shards of the keys or slot in its arguments
 
-	Audited   // it deletes or copies many keys, shows other clients' commands, or changes the server
-	Inspects  // it shows the state of the server, and changes nothing
-	Converses // it has other replies than a single one, or messages after it
-	Tokenless // it has a lock of its own, or reads a view that never changes, so a script may call its function
+	Audited   // deletes or copies many keys, reveals other clients' commands, or changes the server
+	Inspects  // shows the server's state, and changes nothing
+	Converses // doesn't send exactly one reply, or sends messages after it
+	Tokenless // has its own lock or reads an immutable view, so a script may call its function
 
-	Unqueued        // after MULTI, it does not wait for EXEC
-	Readmittable    // the session runs it, and can undo its effect to admit earlier commands again
-	WhileSubscribed // a subscriber may send it in RESP2, which does not distinguish messages from replies
-	Unrouted        // it concerns only its connection, so each node runs it, whatever the slots of its channels are
+	Unqueued        // runs immediately inside MULTI, instead of waiting for EXEC
+	Readmittable    // the session runs it, and can undo it in order to admit earlier commands again
+	WhileSubscribed // allowed while subscribed in RESP2, which doesn't distinguish messages from replies
+	Unrouted        // affects only its connection, so any node runs it, whatever its channels' slots
 
-	AsksSubscribers // its reply covers the subscribers of all nodes
-	ChangesScripts  // it changes the script cache
-	TakesDialect    // Args[2] is a query, and the option DIALECT may follow
-	TellsTime       // its reply is the time of the server
+	AsksSubscribers // its reply covers the subscribers on all nodes
+	ChangesScripts  // changes the script cache
+	TakesDialect    // Args[2] is a query, which the DIALECT option may follow
+	TellsTime       // its reply is the server's time
 
-	OnOrigins    // it concerns the keys or writes of origins, so the leaders run it
-	AwaitsOrigin // it may wait for an origin for any length of time
-	Barrier      // it waits until the cache has the earlier changes of origins, and writes nothing
-	TakesTimeout // its last argument may be a timeout in milliseconds, which all leaders share
-	CountsOnce   // if it is repeated, it counts no key again
-	NamesWrite   // Args[2] is the id of one write to an origin
+	OnOrigins    // concerns origins' keys or writes, so the leaders run it
+	AwaitsOrigin // may wait indefinitely for an origin
+	Barrier      // waits until the cache has the origins' earlier changes, and writes nothing
+	TakesTimeout // its last argument may be a timeout in milliseconds, shared by all leaders
+	CountsOnce   // a retry does not count any key again
+	NamesWrite   // Args[2] is the ID of a write to an origin
 )
 
 // Reach returns the part of a sharded cluster that a command or subcommand reads or changes, or 0 if none is declared.
-// A container has none. With all but ThisNode, it does not matter which node receives the command.
+// A container command has no reach. Except with ThisNode, it doesn't matter which node receives the command.
 //
-// The client of a node that stands for the whole cluster cannot tell a part of a result from the whole. So the reach is
-// a decision, and has no default: a test fails for a row without one. The reference prints it, and package clustertest
-// compares each command before and after a split by it.
+// When a node stands in for the whole cluster, its client cannot tell a partial result from a complete one. Reach is
+// therefore a deliberate decision with no default, and a test fails for a command that doesn't declare one. The command
+// reference prints it, and package clustertest uses it to compare each command before and after a split.
 func Reach(row *cache.Command) cache.Traits {
 	switch {
 	case row.Has(cache.AllKeys | AllShards):
