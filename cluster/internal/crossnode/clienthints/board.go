@@ -118,7 +118,7 @@ func (b *Board) Flush() {
 }
 
 // FlushInterval returns the minimum time between calls to Flush, which lets busy workers share a frame. It is longer
-// while no other node has blocked clients that could yield, so Receive may shorten it.
+// while no other node has blocked clients that could yield, so HandleFrame may shorten it.
 func (b *Board) Rest() time.Duration {
 	if len(b.others) == 0 {
 		return loneRest
@@ -147,7 +147,7 @@ func (b *Board) Tick(now time.Duration) {
 // Idle reports whether the board needs no Tick.
 func (b *Board) Idle() bool { return len(b.own) == 0 && len(b.others) == 0 }
 
-// Receive handles a frame from another node. It ignores frames that are not meant for a Board.
+// HandleFrame handles a frame from another node. It ignores frames that are not meant for a Board.
 func (b *Board) Hear(from NodeID, frame []byte, now time.Duration) {
 	k, number, body := parse(frame)
 	if k == missedFrame {

@@ -49,7 +49,7 @@ func (r *Reads) Send(lists map[NodeID][]byte, now time.Duration) {
 	}
 }
 
-// Receive handles a frame from another node, and returns its list of reads if it has one.
+// HandleFrame handles a frame from another node, and returns its list of reads if it has one.
 func (r *Reads) Hear(from NodeID, frame []byte, now time.Duration) (list []byte) {
 	k, sent, body := parse(frame)
 	switch trip := now - time.Duration(sent); {

@@ -65,7 +65,7 @@ func (r *Recall) end(now time.Duration) { *r = Recall{begun: true, ended: true, 
 // UseLister is cache.Space.AppendUses for one shard.
 type UseLister func(dst []byte, cursor uint64) (list []byte, next uint64)
 
-// Receive handles a frame that RecallShard has assigned to this shard. It answers a request, or returns the list
+// HandleFrame handles a frame that RecallShard has assigned to this shard. It answers a request, or returns the list
 // contained in an answer.
 func (r *Recall) Hear(links Links, from NodeID, frame []byte, applied uint64, now time.Duration,
 	uses UseLister) []byte {
