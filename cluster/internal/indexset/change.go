@@ -10,17 +10,17 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// The aliases of an index are part of its text, so that whatever stores or copies the index has them too:
+// An index's aliases are part of its stored command, so that they go wherever the index is stored or copied:
 //
 //	FT.CREATE name ALIASES count alias ... options SCHEMA ...
 
-// Client libraries look for these texts of Redis.
+// Client libraries match on these Redis error messages.
 const (
 	ErrAliasExists  Refusal = "Alias already exists"
 	ErrUnknownAlias Refusal = "Alias does not exist"
 )
 
-// maxAliases limits the aliases of one index. More are refused.
+// maxAliases limits the aliases of one index. Any more are rejected.
 const maxAliases = 64
 
 // CutAliases returns the sorted aliases in an FT.CREATE, and the command without them.
@@ -37,7 +37,7 @@ func CutAliases(args [][]byte) (aliases []string, rest [][]byte, err error) {
 	return slices.Compact(aliases), slices.Concat(args[:2], args[4+n:]), nil
 }
 
-// Aliased returns an FT.CREATE, which must have no aliases, with some.
+// Aliased adds aliases to an FT.CREATE command, which must not have any yet.
 func Aliased(create [][]byte, aliases []string) [][]byte {
 	if len(aliases) == 0 {
 		return create
@@ -46,7 +46,7 @@ func Aliased(create [][]byte, aliases []string) [][]byte {
 	return slices.Concat(args, sliceutil.Bytes(aliases...), create[2:])
 }
 
-// Level returns the lowest level of a cluster that can have the definition.
+// Level returns the lowest cluster feature level that supports the definition.
 func (d *Definition) Level() int {
 	if len(d.Aliases) > 0 {
 		return level.Ranking
@@ -54,7 +54,7 @@ func (d *Definition) Level() int {
 	return d.Index.Level()
 }
 
-// Holder returns the definition with an alias, or nil.
+// Holder returns the definition that has the given alias, or nil.
 func (s *Set) Holder(alias string) *Definition {
 	for _, d := range s.All() {
 		if slices.Contains(d.Aliases, alias) {
@@ -64,7 +64,7 @@ func (s *Set) Holder(alias string) *Definition {
 	return nil
 }
 
-// Resolve returns the definition with a name, or else with such an alias, or nil.
+// Resolve looks up a definition by name, and then by alias. It returns nil if there is none.
 func (s *Set) Resolve(name string) *Definition {
 	d := s.Get(name)
 	if d == nil {
@@ -73,9 +73,9 @@ func (s *Set) Resolve(name string) *Definition {
 	return d
 }
 
-// revised returns the set in which a definition has other aliases and more fields.
+// revised returns a copy of the set in which d has the given aliases and additional fields.
 func (s *Set) revised(d *Definition, aliases []string, fields [][]byte) (*Set, error) {
-	args, _ := Command([]byte(d.Text)) // Define has accepted and written it
+	args, _ := Command([]byte(d.Text)) // cannot fail, because Define produced it
 	_, args, _ = CutAliases(args)
 	next, err := Define(append(Aliased(args, aliases), fields...))
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *Set) withoutAlias(alias string) (*Set, error) {
 	return s.revised(d, slices.DeleteFunc(slices.Clone(d.Aliases), func(a string) bool { return a == alias }), nil)
 }
 
-// IsEdit reports whether a command is one for Edited, with enough arguments.
+// IsEdit reports whether args is a command that Edited handles, with a valid number of arguments.
 func IsEdit(args [][]byte) bool {
 	aliases := cache.Is(args[0], "ft.aliasadd") || cache.Is(args[0], "ft.aliasupdate")
 	return aliases && len(args) == 3 || cache.Is(args[0], "ft.aliasdel") && len(args) == 2 ||
@@ -124,7 +124,7 @@ func (s *Set) Edited(args [][]byte) (*Set, error) {
 	}
 }
 
-// altered takes the arguments of FT.ALTER after the name.
+// altered implements FT.ALTER. args are the arguments after the index name.
 func (s *Set) altered(d *Definition, args [][]byte) (*Set, error) {
 	switch {
 	case d == nil:
@@ -134,7 +134,7 @@ func (s *Set) altered(d *Definition, args [][]byte) (*Set, error) {
 	case !cache.Is(args[0], "schema") || !cache.Is(args[1], "add"):
 		return nil, Refusal("ERR FT.ALTER needs SCHEMA ADD and fields after the name of the index")
 	}
-	// The arguments must be fields by themselves. Otherwise they could pass for options of the last field.
+	// The arguments must be valid fields on their own. Otherwise they could be parsed as options of the last field.
 	_, err := Define(append([][]byte{nil, []byte(d.Name()), []byte("SCHEMA")}, args[2:]...))
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (s *Set) altered(d *Definition, args [][]byte) (*Set, error) {
 	return s.revised(d, d.Aliases, args[2:])
 }
 
-// Guarded returns a change that fails if guard refuses one of the definitions that it adds, replaces or drops.
+// Guarded returns a Change that fails if guard rejects any definition that c adds, replaces or drops.
 func (c Change) Guarded(guard func(*Definition) error) Change {
 	return func(present *Set) (*Set, error) {
 		next, err := c(present)

@@ -2,16 +2,16 @@ package indexset
 
 import "time"
 
-// Deadlines says when the TEMPORARY indexes expire, judging by their use on one node. Times count from any fixed
-// instant. The zero value is ready for use.
+// Deadlines tracks when TEMPORARY indexes expire, based on their use on one node. Times are relative to any fixed
+// instant. The zero value is ready to use.
 type Deadlines struct {
 	of      map[*Definition]time.Duration
 	set     *Set
 	members int
 }
 
-// Observe takes the present indexes. It renews those that are new, changed or used since the last call. It renews all
-// if the cluster has another number of members, because a node that has left cannot tell what it has used.
+// Observe renews the deadlines of the indexes in set that are new, changed or used since the last call. It renews all
+// of them if the number of cluster members has changed, because a node that has left cannot report what it used.
 func (x *Deadlines) Observe(set *Set, members int, now time.Duration) {
 	before := x.of
 	if set != x.set {
@@ -30,7 +30,8 @@ func (x *Deadlines) Observe(set *Set, members int, now time.Duration) {
 	x.set, x.members = set, members
 }
 
-// Left returns the time until an index expires, or 0 if it has. temporary is false if Observe has seen no such index.
+// Left returns the time until an index expires, or 0 if it has expired. temporary is false if Observe has not seen it
+// as a TEMPORARY index.
 func (x *Deadlines) Left(d *Definition, now time.Duration) (left time.Duration, temporary bool) {
 	deadline, temporary := x.of[d]
 	return max(0, deadline-now), temporary
@@ -46,7 +47,7 @@ func (x *Deadlines) Expired(now time.Duration) *Definition {
 	return nil
 }
 
-// Postpone keeps an index at least until a time.
+// Postpone keeps an index at least until the given time.
 func (x *Deadlines) Postpone(d *Definition, until time.Duration) {
 	if deadline, known := x.of[d]; known {
 		x.of[d] = max(deadline, until)

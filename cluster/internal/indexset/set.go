@@ -11,19 +11,19 @@ import (
 	"duva/resp"
 )
 
-// Limits of a Set. A change that would exceed one is refused.
+// Limits on a Set. A change that would exceed one is rejected.
 const (
-	MaxIndexes         = 1000     // each write of a hash or a document is compared with the prefixes of all of them
-	MaxDefinitionBytes = 64 << 10 // of one text
-	MaxBytes           = 1 << 20  // of all texts, which travel in one message between nodes
+	MaxIndexes         = 1000     // every write to a hash or document is checked against all their prefixes
+	MaxDefinitionBytes = 64 << 10 // for one stored definition
+	MaxBytes           = 1 << 20  // for all definitions together, which nodes exchange in a single message
 )
 
-// Refusal is an error whose text is the whole reply to a client.
+// Refusal is an error whose message is the complete reply to the client.
 type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
 
-// Client libraries look for these texts of Redis.
+// Client libraries match on these Redis error messages.
 const (
 	ErrExists  Refusal = "Index already exists"
 	ErrUnknown Refusal = "Unknown index name"
@@ -34,7 +34,7 @@ type Definition struct {
 	*cache.Index
 	Text    string
 	Aliases []string // sorted
-	Digest  string   // of Text without the aliases: two nodes mean the same index if its name and digest are equal
+	Digest  string   // hash of Text without the aliases; with the name, it identifies the index across nodes
 }
 
 // Define returns the definition that an FT.CREATE command describes. The error is a Refusal.
@@ -59,12 +59,12 @@ func Define(args [][]byte) (*Definition, error) {
 	return &Definition{index, string(text), aliases, hex.EncodeToString(sum[:16])}, nil
 }
 
-// Set has definitions with different names. The nil pointer is an empty set.
+// Set holds definitions with distinct names. A nil *Set is empty.
 type Set struct {
-	list []*Definition // by name
+	list []*Definition // sorted by name
 }
 
-// All returns the definitions in the order of their names. The caller must not change the slice.
+// All returns the definitions, sorted by name. The caller must not modify the slice.
 func (s *Set) All() []*Definition {
 	if s == nil {
 		return nil
@@ -84,7 +84,7 @@ func (s *Set) find(name string) (at int, found bool) {
 	return slices.BinarySearchFunc(s.All(), name, func(d *Definition, name string) int { return strings.Compare(d.Name(), name) })
 }
 
-// Get returns the definition with a name, or nil.
+// Get returns the definition with the given name, or nil.
 func (s *Set) Get(name string) *Definition {
 	if at, found := s.find(name); found {
 		return s.list[at]
@@ -92,8 +92,8 @@ func (s *Set) Get(name string) *Definition {
 	return nil
 }
 
-// With returns the set with one more definition, which takes its aliases from the others.
-// The error is ErrExists, or a Refusal that names a limit.
+// With returns a copy of the set with d added. d takes over its aliases from any other definitions that have them. The
+// error is ErrExists, or a Refusal that names a limit.
 func (s *Set) With(d *Definition) (_ *Set, err error) {
 	for _, alias := range d.Aliases {
 		s, err = s.withoutAlias(alias)
@@ -117,7 +117,7 @@ func (s *Set) With(d *Definition) (_ *Set, err error) {
 	return &Set{slices.Concat(s.All()[:at], []*Definition{d}, s.All()[at:])}, nil
 }
 
-// Without returns the set without the definition that has a name. The error is ErrUnknown.
+// Without returns a copy of the set without the named definition. The error is ErrUnknown.
 func (s *Set) Without(name string) (*Set, error) {
 	at, found := s.find(name)
 	if !found {
@@ -126,7 +126,7 @@ func (s *Set) Without(name string) (*Set, error) {
 	return &Set{slices.Concat(s.list[:at], s.list[at+1:])}, nil
 }
 
-// Merged returns the set with all definitions of another one, which replace those with the same names.
+// Merged returns a copy of the set with all of other's definitions added, replacing any with the same names.
 func (s *Set) Merged(other *Set) (_ *Set, err error) {
 	for _, d := range other.All() {
 		if rest, err := s.Without(d.Name()); err == nil {
@@ -139,16 +139,18 @@ func (s *Set) Merged(other *Set) (_ *Set, err error) {
 	return s, nil
 }
 
-// Change computes new definitions from the present ones. It must be pure, because it is called again if another node has changed them
-// meanwhile.
+// Change computes new definitions from the current ones. It must be pure, because it is called again if another node
+// has changed them concurrently.
 type Change func(present *Set) (*Set, error)
 
-// Cluster keeps the definitions for all its nodes. Any goroutine may call the methods, and done is called once, in a turn of an actor.
+// Cluster stores the definitions for all of its nodes. Its methods are safe for concurrent use, and each calls done
+// once, from an actor.
 type Cluster interface {
-	// Change replaces the definitions on all nodes. done gets the error of change, another reason why the cluster has not confirmed the
-	// change, or nil once this node has the new definitions.
+	// Change replaces the definitions on all nodes. done receives nil once this node has the new definitions, or else
+	// change's error or the reason why the cluster has not confirmed the change.
 	Change(change Change, done func(error))
 
-	// Refresh calls done when this node has every change that any node had acknowledged before the call. After an error it may not.
+	// Refresh calls done once this node has every change that any node acknowledged before the call. If done receives
+	// an error, some may be missing.
 	Refresh(done func(error))
 }

@@ -9,10 +9,10 @@ import (
 	"duva/resp"
 )
 
-// Aux is the name of the AUX fields of a dump that have the text of a definition, one in each. Other servers ignore them.
+// Aux is the name of the RDB AUX fields that each hold one stored definition. Other servers ignore them.
 const Aux = "duva-search-index"
 
-// Command returns the FT.CREATE command in the text of a definition. The arguments alias the text.
+// Command decodes a stored definition into its FT.CREATE command. The arguments alias text.
 func Command(text []byte) ([][]byte, error) {
 	args, rest, ok := resp.CutCommand(nil, text)
 	if !ok || len(rest) > 0 || len(args) < 2 || string(args[0]) != "FT.CREATE" {
@@ -21,7 +21,7 @@ func Command(text []byte) ([][]byte, error) {
 	return args, nil
 }
 
-// Parse returns the definition that has a text.
+// Parse decodes a stored definition.
 func Parse(text []byte) (*Definition, error) {
 	args, err := Command(text)
 	if err != nil {
@@ -34,7 +34,7 @@ func Parse(text []byte) (*Definition, error) {
 	return d, nil
 }
 
-// WithText returns the set with one more definition, which has a text.
+// WithText is like With, but takes a stored definition.
 func (s *Set) WithText(text []byte) (*Set, error) {
 	d, err := Parse(text)
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Set) WithText(text []byte) (*Set, error) {
 	return s.With(d)
 }
 
-// AppendAux appends the definitions as parts of a dump.
+// AppendAux appends the definitions as RDB AUX fields.
 func (s *Set) AppendAux(b []byte) []byte {
 	for _, d := range s.All() {
 		b = rdb.AppendAux(b, Aux, d.Text)
@@ -51,7 +51,7 @@ func (s *Set) AppendAux(b []byte) []byte {
 	return b
 }
 
-// File returns a dump that has the definitions and no keys.
+// File returns an RDB file that contains the definitions and no keys.
 func (s *Set) File(header rdb.Header) []byte {
 	var file bytes.Buffer
 	w := rdb.NewWriter(&file, true)
