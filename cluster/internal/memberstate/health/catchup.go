@@ -11,33 +11,33 @@ import (
 	"duva/raft"
 )
 
-// mostLag is the longest time for which a ready node may lack a committed entry, or wait for its disk.
+// maxLag is the longest that a ready node may be missing a committed entry, or waiting for its disk.
 const mostLag = 5 * time.Second
 
-// startLag takes its place for a replica that has just started.
+// startLag replaces maxLag for a replica that has just started.
 const startLag = time.Second
 
-// catchUp decides whether one replica of this node keeps up with its leader. A node whose replicas are far behind must
-// not count as ready: a load balancer would send it clients that have to wait, and a rolling restart would stop the
-// next node while this one cannot stand in for it.
+// catchUp decides whether one of this node's replicas is keeping up with its leader. A node whose replicas are far
+// behind must not be considered ready: a load balancer would send it clients that then have to wait, and a rolling
+// restart would stop the next node before this one could stand in for it.
 //
-// A replica is current once it has applied a read index of the leader, which it must do within the time that the read
-// of a client has. It stays current until it needs a snapshot, or lacks a committed entry for mostLag.
+// A replica becomes current once it has applied a read index from the leader, which it must do within the timeout for a
+// client's read. It stays current until it needs a snapshot, or has been missing a committed entry for maxLag.
 type catchUp struct {
 	replica raft.ReplicaID
 	current bool
-	behind  bool // it is known not to be current. A replica that has just started is neither
-	reading bool // a read of Watch is in flight
+	behind  bool // known not to be current; a newly started replica is neither current nor behind
+	reading bool // a read requested by Watch is in flight
 
 	goal   raft.Index // the leader's commit index at goalAt
 	goalAt time.Duration
 
 	applied  raft.Index
-	received uint64        // the most bytes of a snapshot since applied has changed: a new beginning is no progress
-	movedAt  time.Duration // of the last progress
+	received uint64        // peak snapshot bytes since applied changed; restarting a transfer isn't progress
+	movedAt  time.Duration // when the replica last made progress
 }
 
-// note records a report of the replica.
+// note records a report from the replica.
 func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	v, p := &r.View, &r.Progress
 	if v.Self != c.replica || v.Role == raft.Halted {
@@ -60,7 +60,7 @@ func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	}
 }
 
-// readEnded records the end of a read of Watch.
+// readEnded records the result of a read requested by Watch.
 func (c *catchUp) readEnded(applied bool) {
 	c.reading = false
 	if applied {
@@ -73,8 +73,9 @@ func (r *Readiness) of(shard int) *catchUp {
 	return &r.catchUps[shard]
 }
 
-// Watch follows this node's replica of a shard. received has the bytes of a snapshot that has just made progress. read
-// reports whether the node should ask the leader for a read index, which shows whether the replica has caught up.
+// Watch tracks this node's replica of a shard. received is the number of snapshot bytes received, if the transfer has
+// just made progress. read reports whether the node should ask the leader for a read index, which shows whether the
+// replica has caught up.
 func (r *Readiness) Watch(f groups.Facts, shard int) (received uint64, read bool) {
 	c, report := r.of(shard), &f.Reports[groups.Of(shard)]
 	c.note(report, f.Now)
@@ -84,14 +85,14 @@ func (r *Readiness) Watch(f groups.Facts, shard int) (received uint64, read bool
 	return received, !c.current && !c.reading && report.View.Leader != 0
 }
 
-// ReadBegun records that such a read is in flight.
+// ReadBegun records that a read requested by Watch is in flight.
 func (r *Readiness) ReadBegun(shard int) { r.of(shard).reading = true }
 
-// ReadEnded records the end of such a read, and whether the replica has applied its index in time.
+// ReadEnded records that such a read has finished, and whether the replica applied its index in time.
 func (r *Readiness) ReadEnded(shard int, applied bool) { r.of(shard).readEnded(applied) }
 
-// Usable reports whether clients may use this node's replica of a shard. They do not use a new one until it has caught
-// up: they would have to wait for it, and a snapshot would hide the outcome of their writes.
+// Usable reports whether clients may use this node's replica of a shard. They don't use a new replica until it has
+// caught up, because they would have to wait for it, and a snapshot would hide the outcome of their writes.
 func (r *Readiness) Usable(f groups.Facts, shard int) bool {
 	report := &f.Reports[groups.Of(shard)]
 	if v := &report.View; v.Self == 0 || v.Installing || v.Role == raft.Halted || v.Odd {
@@ -100,18 +101,19 @@ func (r *Readiness) Usable(f groups.Facts, shard int) bool {
 	return groups.Votes(report) || r.of(shard).current
 }
 
-// Bypasses reports whether a node of a replicated server passes commands to the leader, because its replica is behind.
+// Bypasses reports whether a node in a replicated cluster forwards commands to the leader because its replica is
+// behind.
 func (r *Readiness) Bypasses(f groups.Facts, shard int) bool {
 	v := &f.Reports[groups.Of(shard)].View
 	return r.servesAll(shard) && r.of(shard).behind && v.Leader != 0 && v.Leader != v.Self
 }
 
-// servesAll reports whether each replica of a shard runs the commands of its own clients. The children of a replicated
-// cluster's only shard do not: there the leader runs them.
+// servesAll reports whether every replica of a shard runs its own clients' commands. That stops once a replicated
+// cluster's only shard splits: for its children, the leader runs them.
 func (r *Readiness) servesAll(shard int) bool { return r.Replicated && shard == 0 }
 
-// fallenBehind returns the reason why a node that has been ready is too slow now, or "". A shard that moves to this
-// node is no reason, because neither clients nor a majority wait for its learner.
+// fallenBehind returns the reason why a previously ready node is now too slow, or "". A shard that is moving to this
+// node doesn't count, because neither clients nor a quorum wait for its learner.
 func (r *Readiness) fallenBehind(f *Facts) string {
 	if f.DiskWait >= mostLag {
 		return "the disk has not answered for " + f.DiskWait.Round(time.Second).String()
@@ -124,7 +126,7 @@ func (r *Readiness) fallenBehind(f *Facts) string {
 	return ""
 }
 
-// lack describes a replica that is not current.
+// describeLag describes a replica that is not current.
 func lack(reports groups.Reports, shard int) string {
 	r := &reports[groups.Of(shard)]
 	switch p := &r.Progress; {
@@ -136,7 +138,8 @@ func lack(reports groups.Reports, shard int) string {
 	return fmt.Sprintf("the leader of shard %d has yet to confirm that the copy on this node is current", shard)
 }
 
-// Progress adds up the replicas that catch up. They may have to take turns, so the progress of one counts for all.
+// Progress sums up the replicas that are catching up. They may have to take turns, so progress by any one counts for
+// all.
 func (r *Readiness) Progress(f groups.Facts) (sum findings.CatchUp) {
 	var movedAt time.Duration
 	for _, s := range f.Shown.Present() {

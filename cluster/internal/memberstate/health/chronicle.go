@@ -12,41 +12,41 @@ import (
 	"duva/raft"
 )
 
-// Chronicle finds out which events have happened between two views of the cluster.
+// Chronicle derives events by comparing successive views of the cluster.
 type Chronicle struct {
-	topo   topology.Topology // of the last view
+	topo   topology.Topology // the topology in the last view
 	shards []ledShard
 	taken  map[raft.NodeID]takeover
 	failed int64 // see Failovers
 }
 
-// takeover has the shards that a node has begun to lead within takeoverTime. They are one event.
+// takeover holds the shards that a node has started leading within takeoverTime. They are reported as one event.
 type takeover struct {
-	since  time.Duration // the first one
+	since  time.Duration // when it took over the first shard
 	shards []int
 	gap    time.Duration // the longest time without a leader
 }
 
-// takeoverTime is the time in which the shards of a dead node find new leaders.
+// takeoverTime is the time within which a dead node's shards get new leaders.
 const takeoverTime = 500 * time.Millisecond
 
 // ledShard is the last known leader of a shard.
 type ledShard struct {
-	leader raft.NodeID   // zero: none has been known yet
-	lost   time.Duration // since when the shard has no leader; 0: it has one
+	leader raft.NodeID   // zero if no leader has been known yet
+	lost   time.Duration // since when the shard has been leaderless; 0 if it has a leader
 }
 
-// longGap is the time without a leader that is an event even if the same node leads afterwards.
+// longGap is how long a shard must be leaderless to cause an event even if the same node leads it afterwards.
 const longGap = time.Second
 
-// failedGap is the time without a leader from which on the last one has failed. One that stops in order passes the lead
-// on within some milliseconds.
+// failedGap is how long a shard must be leaderless for its last leader to count as failed. A leader that shuts down
+// cleanly hands over within a few milliseconds.
 const failedGap = 100 * time.Millisecond
 
-// Failovers returns how often a shard has had no leader for failedGap or longer, and then a new one.
+// Failovers returns how many times a shard has been leaderless for at least failedGap and then got a new leader.
 func (c *Chronicle) Failovers() int64 { return c.failed }
 
-// Compare calls note for each event since the last call. The first view of a member causes no events.
+// Compare calls note for each event since the last call. A member's first view produces no events.
 func (c *Chronicle) Compare(v *view.View, now time.Duration, note func(kind, text string)) {
 	before := c.topo
 	c.topo = *v.Topology
@@ -64,7 +64,7 @@ func (c *Chronicle) Compare(v *view.View, now time.Duration, note func(kind, tex
 	c.noteTakeovers(now, note)
 }
 
-// compareLeaders adds the shards that have a new leader to its takeover.
+// compareLeaders adds each shard that has a new leader to that leader's takeover.
 func (c *Chronicle) compareLeaders(shards []view.Shard, now time.Duration) {
 	c.shards = sliceutil.Padded(c.shards, len(shards))
 	if c.taken == nil {
@@ -96,7 +96,7 @@ func (c *Chronicle) compareLeaders(shards []view.Shard, now time.Duration) {
 	}
 }
 
-// noteTakeovers notes the takeovers to which no further shard is added.
+// noteTakeovers reports the takeovers that have finished collecting shards.
 func (c *Chronicle) noteTakeovers(now time.Duration, note func(kind, text string)) {
 	for i := range c.topo.Members {
 		m := &c.topo.Members[i]
@@ -111,7 +111,7 @@ func (c *Chronicle) noteTakeovers(now time.Duration, note func(kind, text string
 	}
 }
 
-// compareMembers notes changes of the members and of the cluster's settings.
+// compareMembers reports changes to the membership and to the cluster's settings.
 func (c *Chronicle) compareMembers(before *topology.Topology, note func(kind, text string)) {
 	for i := range c.topo.Members {
 		m := &c.topo.Members[i]
@@ -142,7 +142,7 @@ func (c *Chronicle) compareMembers(before *topology.Topology, note func(kind, te
 	}
 }
 
-// comparePlaces notes which nodes get copies of shards.
+// comparePlaces reports which nodes are getting new replicas.
 func (c *Chronicle) comparePlaces(before *topology.Topology, note func(kind, text string)) {
 	for i := range c.topo.Members {
 		m := &c.topo.Members[i]
@@ -159,7 +159,7 @@ func (c *Chronicle) comparePlaces(before *topology.Topology, note func(kind, tex
 	}
 }
 
-// compareSplits notes which shards have split.
+// compareSplits reports which shards have split.
 func (c *Chronicle) compareSplits(before *topology.Topology, note func(kind, text string)) {
 	for _, s := range before.Present() {
 		if c.topo.HasSplit(s) {

@@ -8,13 +8,13 @@ import (
 	"duva/cluster/view"
 )
 
-// Emptied remembers which shards have lost their keys together with their majority. Clients get no error that shows
-// this loss: they only miss the keys. A value never changes, so any goroutine may read it. nil has no shards.
+// Emptied remembers which shards have lost their keys because they lost their quorum. Clients get no error that reveals
+// this loss, only cache misses. An Emptied is immutable, so any goroutine may read it. A nil *Emptied has no shards.
 type Emptied struct {
-	until []time.Duration // by shard: the end of its finding
+	until []time.Duration // by shard: when its finding expires
 }
 
-// emptiedTerm is the time for which a finding tells of an emptied shard.
+// emptiedTTL is how long a finding reports an emptied shard.
 const emptiedTerm = 10 * time.Minute
 
 // EmptiedBetween returns the shards that lose their keys between the known topology and the next one.
@@ -29,7 +29,7 @@ func EmptiedBetween(known, next *topology.Topology) (shards []int) {
 	return shards
 }
 
-// With returns a copy with one or more further shards, which lose their keys now.
+// With returns a copy that also includes shards, which have just lost their keys. shards must not be empty.
 func (e *Emptied) With(known *topology.Topology, shards []int, now time.Duration) *Emptied {
 	until := make([]time.Duration, max(len(known.Shards), slices.Max(shards)+1))
 	if e != nil {
@@ -41,7 +41,7 @@ func (e *Emptied) With(known *topology.Topology, shards []int, now time.Duration
 	return &Emptied{until}
 }
 
-// Lately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7".
+// Lately returns the shards that have lost their keys within emptiedTTL, formatted like "0-3,7".
 func (e *Emptied) Lately(now time.Duration) string {
 	if e == nil {
 		return ""

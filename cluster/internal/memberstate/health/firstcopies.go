@@ -10,18 +10,18 @@ import (
 	"duva/raft"
 )
 
-// stallTime is the time that a new cluster waits for copies that make no progress. Then it accepts commands anyway.
+// stallTime is how long a new cluster waits for replicas that make no progress. After that, it accepts commands anyway.
 const stallTime = 10 * time.Second
 
-// FirstCopies keeps the clients of a new cluster waiting until the servers that form it have their copies. Otherwise an
-// acknowledged write would be on one disk only. The zero value waits for nothing.
+// FirstCopies makes a new cluster's clients wait until the founding servers have their replicas. Otherwise an
+// acknowledged write could exist on only one disk. The zero value waits for nothing.
 type FirstCopies struct {
 	founders int
-	until    time.Duration  // the end of the wait, unless the copies make progress
+	until    time.Duration  // when the wait ends, unless the replicas make progress
 	progress []copyProgress // by group
 }
 
-// AwaitFirstCopies begins the wait of a cluster that a number of servers form.
+// AwaitFirstCopies starts the wait for a cluster with the given number of founding servers.
 func AwaitFirstCopies(founders int, now time.Duration) FirstCopies {
 	return FirstCopies{founders: founders, until: now + stallTime}
 }
@@ -29,11 +29,11 @@ func AwaitFirstCopies(founders int, now time.Duration) FirstCopies {
 // Pending reports whether clients have to wait.
 func (c *FirstCopies) Pending() bool { return c.founders > 0 }
 
-// Founders returns the number of servers that form the cluster, or 0 if the wait is not pending.
+// Founders returns the number of founding servers, or 0 if no wait is pending.
 func (c *FirstCopies) Founders() int { return c.founders }
 
-// Update ends the wait if the copies are complete or have stalled. In the second case it returns the name of a group
-// that lacks one. takesOver reports whether the cluster still takes over a dump, which counts as progress.
+// Update ends the wait if the replicas are complete or have stalled. If they have stalled, it returns the name of a
+// group that is missing one. takesOver says whether the cluster is still loading an RDB file, which counts as progress.
 func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesOver bool) (lacking string) {
 	if !c.Pending() {
 		return ""
@@ -52,8 +52,9 @@ func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesO
 // lacking returns the name of a group with too few voters, or "".
 func (c *FirstCopies) lacking(f groups.Facts) string {
 	t := f.Topology
-	servers := min(c.founders, max(len(t.Members), c.founders-len(t.Tombstones))) // a forgotten server gets no copy
-	enough := (min(servers, t.Factor) - 1) | 1                                    // an odd number of replicas votes
+	// Forgotten servers get no replica.
+	servers := min(c.founders, max(len(t.Members), c.founders-len(t.Tombstones)))
+	enough := (min(servers, t.Factor) - 1) | 1 // the number of voters is odd
 	for _, g := range f.Shown.Groups() {
 		if t.Version == 0 || groups.Voters(f.Members(g)) < enough {
 			return placement.Name(g)
@@ -62,8 +63,8 @@ func (c *FirstCopies) lacking(f groups.Facts) string {
 	return ""
 }
 
-// advance reports whether the copies have grown since the last call. A snapshot that is being written counts, too,
-// because the copies wait for it.
+// advance reports whether the replicas have made progress since the last call. Writing a snapshot counts as progress,
+// because they are waiting for it.
 func (c *FirstCopies) advance(f groups.Facts, dead func(raft.NodeID) bool) (grown bool) {
 	c.progress = sliceutil.Padded(c.progress, len(f.Reports))
 	fills := func(m raft.MemberStatus) bool { return m.Filling && !dead(m.Node) }
@@ -76,13 +77,13 @@ func (c *FirstCopies) advance(f groups.Facts, dead func(raft.NodeID) bool) (grow
 	return grown
 }
 
-// copyProgress follows the copies of one group of a new cluster.
+// copyProgress tracks the replicas of one group in a new cluster.
 type copyProgress struct {
-	goal    raft.Index // the end of the log when the first other member came. Later entries must not prolong the wait
-	entries raft.Index // up to goal, of all members together
+	goal    raft.Index // the last index when the first other member joined; later entries don't extend the wait
+	entries raft.Index // entries up to goal, summed over all members
 }
 
-// advance records the members of a group whose log ends at last, and reports whether they have got more of it.
+// advance records the members of a group whose log ends at last, and reports whether they have received more of it.
 func (c *copyProgress) advance(last raft.Index, members []raft.MemberStatus) bool {
 	if c.goal == 0 && len(members) > 1 {
 		c.goal = last

@@ -9,8 +9,9 @@ import (
 	"duva/cluster/session"
 )
 
-// Loading reports whether this node has yet to load a snapshot, or to apply the log after it. Once the start is over,
-// two kinds of replicas do not count: the learner of a shard that moves here, and a child, which has its parent's keys.
+// Loading reports whether this node still has to load a snapshot, or apply the log that follows it. After startup, two
+// kinds of replica don't count: the learner of a shard that is moving here, and a child shard, which already has its
+// parent's keys.
 func (r *Readiness) Loading(f *Facts) bool {
 	if f.ChecksClone && f.Reports[groups.Meta].View.Self == 0 { // the replicas have not reported yet
 		return true
@@ -31,11 +32,12 @@ func (r *Readiness) Loading(f *Facts) bool {
 	return false
 }
 
-// ownShardsTime limits AwaitsOwnShards. The start then counts as complete, and commands wait for their shards.
+// ownShardsTime is the timeout for AwaitsOwnShards. After it, startup is considered complete, and commands wait for
+// their shards.
 const ownShardsTime = 3 * time.Second
 
-// AwaitsOwnShards reports whether the only member of a cluster puts off the end of its start, because it is about to
-// serve its shards. So a client that connects at once is not told to wait.
+// AwaitsOwnShards reports whether a cluster's only member should delay the end of startup because it is about to serve
+// its shards. That way, a client that connects immediately isn't told to wait.
 func (r *Readiness) AwaitsOwnShards(f *Facts, routes *session.Routes) bool {
 	restartsAlone := f.Restarted && len(f.Topology.Members) <= 1 && !f.Vacated
 	unserved := func(shard int) bool { return !routes.Shards[shard].Led }

@@ -15,41 +15,41 @@ import (
 
 const (
 	leaderlessTime = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
-	copyTime       = 10 * time.Second // a new node in memory allows this for the copies that replace a dead member
-	dnsTime        = 45 * time.Second // how long after startup a DNS cache may be stale; CoreDNS keeps addresses for 30 s
+	copyTime       = 10 * time.Second // how long a new in-memory node allows for replacing a dead member's replicas
+	dnsTime        = 45 * time.Second // how long after startup DNS may be stale; CoreDNS caches addresses for 30 s
 )
 
 // Readiness decides whether clients should connect to this node, and which of its replicas they may use.
 type Readiness struct {
-	Replicated bool // the setting
-	InMemory   bool // the setting storage is memory
+	Replicated bool // the replicated setting
+	InMemory   bool // the storage setting is memory
 
-	once      bool          // the node has been ready in this run
-	led       time.Duration // when this node last knew the leader of a shard
-	loaded    bool          // the replicas with which the node has started have applied their logs
-	startEnds time.Duration // at the latest: see AwaitsOwnShards
+	once      bool          // the node has been ready at some point in this run
+	led       time.Duration // when this node last knew the leader of any shard
+	loaded    bool          // the replicas that the node started with have applied their logs
+	startEnds time.Duration // the deadline for AwaitsOwnShards
 	catchUps  []catchUp     // by shard
 }
 
-// Facts is the knowledge on which readiness depends.
+// Facts holds the inputs to readiness.
 type Facts struct {
 	groups.Facts
 	Neighbours *neighbours.Table
-	Dead       func(raft.NodeID) bool // the verdict of the failure detector
+	Dead       func(raft.NodeID) bool // the failure detector's verdict
 
-	Client, Peer string        // the present addresses of this node
-	DiskWait     time.Duration // the age of the flush under way
-	Entered      time.Duration // when the node has entered its cluster
-	ReplaceAfter time.Duration // the setting
+	Client, Peer string        // this node's current addresses
+	DiskWait     time.Duration // how long the current flush has been running
+	Entered      time.Duration // when the node entered its cluster
+	ReplaceAfter time.Duration // the replace-after setting
 
-	Waiting string // the reason why the cluster has not accepted the node yet; may be empty
+	Waiting string // why the cluster has not accepted the node yet; may be empty
 	Rival   string // see RivalSearch.Superior
 
 	Restarted   bool // an earlier process at its address was a member
 	ChecksClone bool // see clusterjoin.CloneCheck
 	Listening   bool // see clusterjoin.ReuseGuard
 	Vacated     bool // see clusterjoin.ReuseGuard
-	Founding    bool // it has created the cluster, and waits for the first copies
+	Founding    bool // it created the cluster, and is waiting for the first replicas
 	Forgotten   bool // the cluster has removed it
 	Stopping    bool
 }
@@ -73,7 +73,7 @@ func (r *Readiness) Obstacle(f *Facts) string {
 	return r.fallenBehind(f)
 }
 
-// outside returns the reason why this node does not count as a member of the right cluster, or "".
+// outside returns the reason why this node is not a member of the right cluster, or "".
 func (f *Facts) outside() string {
 	switch {
 	case f.Stopping:
@@ -149,21 +149,21 @@ func (r *Readiness) unconnected(f *Facts) string {
 	return ""
 }
 
-// Removal returns the reason why this node serves no keys since it has left its cluster, or "".
+// Removal returns the reason why this node serves no keys after leaving its cluster, or "".
 func (f *Facts) Removal() string {
 	switch {
 	case f.Forgotten:
 		return "the cluster has removed this node"
-	case f.Vacated && len(f.Topology.Members) <= 1: // with more, that state is about to end
+	case f.Vacated && len(f.Topology.Members) <= 1: // with more members, it is about to stop being vacated
 		return "this node was removed from its cluster and reset, or has lost its directory: " +
 			"CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	}
 	return ""
 }
 
-// unplaced returns the reason why a new member does not have its votes yet, or "". An operator who replaces one disk
-// after the other waits for that. If another member is dead, the votes may never come, so the new one does not wait for
-// them.
+// unplaced returns the reason why a new member is not yet a voter wherever it should be, or "". An operator who
+// replaces one disk after another waits for that. If another member is dead, the votes may never come, so the new
+// member doesn't wait for them.
 func (r *Readiness) unplaced(f *Facts, me *topology.Member) string {
 	t, staying := f.Shown, 0
 	if me.Life > 1 {
@@ -199,9 +199,9 @@ func (r *Readiness) unplaced(f *Facts, me *topology.Member) string {
 	return ""
 }
 
-// uncopied returns the reason why the loss of one more node could empty a shard, or "". A new node in memory is not
-// ready until then, so that a rolling restart loses nothing. If a member stays dead, the node waits no longer than the
-// cluster needs to replace that member.
+// uncopied returns the reason why losing one more node could empty a shard, or "". A new in-memory node is not ready
+// while that is the case, so that a rolling restart loses nothing. If a member stays dead, the node waits only as long
+// as the cluster needs to replace that member.
 func (r *Readiness) uncopied(f *Facts) string {
 	dead := slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool { return f.Dead(m.ID) })
 	if !r.InMemory || dead && f.Now > f.Entered+f.ReplaceAfter+copyTime {

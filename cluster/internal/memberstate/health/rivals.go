@@ -14,17 +14,18 @@ import (
 	"duva/config"
 )
 
-// The times between two rounds of a RivalSearch.
+// The intervals between rounds of a RivalSearch.
 const (
 	eagerSearch = 5 * time.Second // in the first minute, and while there is a rival
 	calmSearch  = time.Minute
 )
 
-// RivalSearch asks the addresses in join which cluster they belong to. A node with a log does not join another cluster,
-// so nothing else would notice that the servers of a deployment have formed several: see clusterjoin.Rivalry.
+// RivalSearch asks the addresses in join which cluster they belong to. A node with a log never joins another cluster on
+// its own, so nothing else would notice that a deployment's servers have formed several clusters. See
+// clusterjoin.Rivalry.
 type RivalSearch struct {
 	next     time.Duration
-	fellows  []string // the addresses in join that have answered for this cluster; they are not asked again
+	fellows  []string // addresses in join that are known to be in this cluster; they aren't asked again
 	superior string   // see Superior
 }
 
@@ -32,7 +33,7 @@ type RivalSearch struct {
 func (s *RivalSearch) Superior() string { return s.superior }
 
 // Begin reports whether a round is due, and returns the nodes to ask. targets are the addresses in join. A vacated node
-// asks none, because it serves no keys anyway.
+// asks nobody, because it serves no keys anyway.
 func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nodes []peer.Address, due bool) {
 	if f.Now < s.next || !f.IsMember() {
 		return nil, false
@@ -47,7 +48,7 @@ func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nod
 	return nodes, true
 }
 
-// Judge takes the answers of a round, and returns its result.
+// Judge processes a round's answers, and returns the result.
 func (s *RivalSearch) Judge(f clusterjoin.Facts, targets []string, answers []clusterjoin.Contact) *findings.Rivals {
 	found := &findings.Rivals{Alone: f.Members == 1}
 	join := sliceutil.Map(targets, config.PeerAddress)
