@@ -1,5 +1,5 @@
-// Package redact hides secrets in the prefixes of keys, for texts that people pass on: the report of --assess, and the
-// metrics of a server without a password. It judges by the form, so a secret that looks like a word stays visible.
+// Package redact hides secrets in key prefixes, for output that people share: the --assess report, and the metrics of a
+// server without a password. It goes by appearance, so a secret that looks like a word stays visible.
 package redact
 
 import (
@@ -14,7 +14,7 @@ var (
 	word        = regexp.MustCompile(`[A-Za-z][a-z]+`)
 )
 
-// Prefix replaces the parts of a prefix that look like an API key or an e-mail address.
+// Prefix masks the parts of a prefix that look like an API key or an email address.
 func Prefix(prefix string) string {
 	return segment.ReplaceAllStringFunc(mailAddress.ReplaceAllString(prefix, "*"), func(part string) string {
 		if idSign.MatchString(part) && !hasOnlyWords(part) {
@@ -24,7 +24,7 @@ func Prefix(prefix string) string {
 	})
 }
 
-// hasOnlyWords reports whether a part is a name such as userNotificationSettings, in which each word has a vowel.
+// hasOnlyWords reports whether part is a name such as userNotificationSettings, in which every word has a vowel.
 func hasOnlyWords(part string) bool {
 	const longestWord = 16
 	for _, w := range word.FindAllString(part, -1) {
