@@ -1,8 +1,8 @@
-// Package sentinel is the protocol of the port that the setting sentinel-port opens: the commands that client libraries send to
-// redis-sentinel, and no others.
+// Package sentinel implements the protocol of the port opened by the sentinel-port setting. It supports only the
+// commands that client libraries send to redis-sentinel.
 //
-// The port needs no password. So a [Session] knows only a view.View, and can reach neither keys, nor settings, nor the channels of
-// applications. Its only messages are those of view.Switch and view.ReplicaEvents.
+// The port requires no password, so a [Session] has access only to a view.View, and cannot reach keys, settings or
+// application channels. The only messages that it delivers come from view.Switch and view.ReplicaEvents.
 //
 //	s := sentinel.Session{ID: 1, Version: "7.4.0"}
 //	for !s.Closing() {
@@ -11,6 +11,6 @@
 //
 // # Design
 //
-// An ordinary session with a user who may run few commands would need less code. But libraries send PSUBSCRIBE * to a Sentinel, and would
-// then receive the messages of all applications without a password.
+// An ordinary session with a restricted user would need less code. But libraries send PSUBSCRIBE * to a Sentinel, and
+// would then receive every application's messages without a password.
 package sentinel

@@ -14,7 +14,7 @@ import (
 // Session is the state of one connection. It is not safe for concurrent use.
 type Session struct {
 	ID      int64
-	Version string // of Redis, as clients see it
+	Version string // the Redis version reported to clients
 
 	resp3    bool
 	name     string
@@ -23,7 +23,7 @@ type Session struct {
 	closing  bool
 }
 
-// mostSubscriptions limits the channels and patterns of a session together. Further ones get an error.
+// maxSubscriptions limits a session's channels and patterns combined. Further subscriptions get an error.
 const mostSubscriptions = 64
 
 // request is a command that a session runs.
@@ -34,7 +34,7 @@ type request struct {
 	out  *resp.Reply
 }
 
-// commands has the least number of words of each command, and whether a subscriber may send it in RESP2.
+// commands holds each command's minimum number of words, and whether a RESP2 subscriber may send it.
 var commands = map[string]struct {
 	words      int
 	subscriber bool
@@ -54,13 +54,13 @@ var commands = map[string]struct {
 	"punsubscribe": {1, true, func(s *Session, r *request) { s.unsubscribe(&s.patterns, r) }},
 }
 
-// Run appends the reply to a command, which has at least one word.
+// Run appends the reply to a command. args must not be empty.
 func (s *Session) Run(v *view.View, args [][]byte, out *resp.Reply) {
 	r := &request{view.SentinelReplies{View: v, OwnPort: true}, strings.ToLower(string(args[0])), args, out}
 	out.Proto = s.proto()
 	switch c, known := commands[r.name]; {
 	case !known:
-		s.closing = r.name == "post" || r.name == "host:" // a browser was made to send a request
+		s.closing = r.name == "post" || r.name == "host:" // someone has tricked a browser into sending HTTP
 		out.Error(fmt.Sprintf("ERR unknown command '%.128s': this is the sentinel-port, and SENTINEL GET-MASTER-ADDR-BY-NAME returns the port for keys", args[0]))
 	case len(args) < c.words:
 		out.Error("ERR wrong number of arguments for '" + r.name + "' command")
@@ -71,10 +71,10 @@ func (s *Session) Run(v *view.View, args [][]byte, out *resp.Reply) {
 	}
 }
 
-// Closing reports whether the connection ends after the last reply.
+// Closing reports whether the connection should be closed after the last reply.
 func (s *Session) Closing() bool { return s.closing }
 
-// Announce appends a message, once for each subscription that matches.
+// Announce appends a message once for each matching subscription.
 func (s *Session) Announce(channel string, message []byte, out *resp.Reply) {
 	out.Proto = s.proto()
 	push := func(words ...string) {
@@ -106,7 +106,7 @@ func (s *Session) proto() int8 {
 
 func (s *Session) subscriptions() int { return len(s.channels) + len(s.patterns) }
 
-// listens reports whether the client could not tell replies from messages.
+// listens reports whether the client is subscribed in RESP2, where it cannot tell replies from messages.
 func (s *Session) listens() bool { return !s.resp3 && s.subscriptions() > 0 }
 
 // sentinel: SENTINEL subcommand [argument ...]
@@ -158,8 +158,8 @@ func (s *Session) client(r *request) {
 		s.name = string(r.args[2])
 		r.out.OK()
 	case len(r.args) > 2 && is("tracking", len(r.args)), is("no-touch", 3), is("no-evict", 3), is("capa", 3):
-		r.out.OK() // this port has no keys, so these change nothing
-	case is("setinfo", 4): // no command of this port shows the library
+		r.out.OK() // this port has no keys, so these are no-ops
+	case is("setinfo", 4): // no command on this port shows the library info
 		r.out.OK()
 	default:
 		r.out.Error(fmt.Sprintf("ERR unknown subcommand '%.128s'. The sentinel-port has CLIENT ID, GETNAME, SETNAME and SETINFO.", r.args[1]))
