@@ -1,4 +1,4 @@
-// Package sliceutil has the functions for slices that several packages need, and that package slices lacks.
+// Package sliceutil provides slice functions that several packages need and that package slices doesn't have.
 package sliceutil
 
 import (
@@ -15,13 +15,13 @@ func Map[T, R any](list []T, f func(T) R) []R {
 	return results
 }
 
-// Strings returns a copy of each text as a string.
+// Strings copies each byte slice into a string.
 func Strings(texts [][]byte) []string { return Map(texts, func(b []byte) string { return string(b) }) }
 
-// Bytes returns a copy of each text as bytes, as the arguments of commands are.
+// Bytes copies each string into a byte slice, which is the form that command arguments take.
 func Bytes(texts ...string) [][]byte { return Map(texts, func(s string) []byte { return []byte(s) }) }
 
-// Join returns the texts of all elements, with a separator between them.
+// Join formats each element with text, and joins the results with separator.
 func Join[T any](list []T, separator string, text func(T) string) string {
 	return strings.Join(Map(list, text), separator)
 }
@@ -36,7 +36,7 @@ func Count[T any](list []T, f func(T) bool) (n int) {
 	return n
 }
 
-// AppendNew appends the elements that the list does not have yet.
+// AppendNew appends the elements that are not already in list.
 func AppendNew[T comparable](list []T, elements ...T) []T {
 	for _, e := range elements {
 		if !slices.Contains(list, e) {
