@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Signer signs the certificates of a test.
+// Signer is a certificate authority for tests.
 type Signer struct {
 	Key  *ecdsa.PrivateKey
 	Cert *x509.Certificate
@@ -28,7 +28,7 @@ func NewSigner(name string) *Signer {
 	return s
 }
 
-// Sign returns a certificate in DER that is valid for an hour. Without a parent it is self-signed.
+// Sign returns a DER certificate that is valid for an hour. If parent is nil, it is self-signed.
 func (s *Signer) Sign(c *x509.Certificate, key *ecdsa.PublicKey, parent *x509.Certificate) []byte {
 	c.SerialNumber = Must(rand.Int(rand.Reader, big.NewInt(1<<62)))
 	c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
@@ -38,7 +38,7 @@ func (s *Signer) Sign(c *x509.Certificate, key *ecdsa.PublicKey, parent *x509.Ce
 	return Must(x509.CreateCertificate(rand.Reader, c, parent, key, s.Key))
 }
 
-// Issue makes a certificate for the name and 127.0.0.1, and its key, both in PEM.
+// Issue returns a certificate for name and 127.0.0.1, and its key, both in PEM.
 func (s *Signer) Issue(name string) (cert, key []byte) {
 	k := Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	der := s.Sign(&x509.Certificate{Subject: pkix.Name{CommonName: name},
@@ -54,27 +54,27 @@ func Block(kind string, der []byte) []byte {
 // PEM returns the signer's own certificate.
 func (s *Signer) PEM() []byte { return Block("CERTIFICATE", s.Cert.Raw) }
 
-// Client returns settings for a client that trusts the signer and has a certificate from it.
+// Client returns a configuration for a client that trusts the signer and has a certificate from it.
 func (s *Signer) Client() *tls.Config {
 	c := s.Stranger()
 	c.Certificates = []tls.Certificate{Must(tls.X509KeyPair(s.Issue("client")))}
 	return c
 }
 
-// Stranger returns settings for a client without a certificate.
+// Stranger returns a configuration for a client that trusts the signer but has no certificate.
 func (s *Signer) Stranger() *tls.Config {
 	c := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
 	c.RootCAs.AddCert(s.Cert)
 	return c
 }
 
-// Certify returns a certificate with the fields of a template, and its key.
+// Certify returns a certificate with the template's fields, together with its key.
 func (s *Signer) Certify(template *x509.Certificate) tls.Certificate {
 	key := NewSigner("").Key
 	return tls.Certificate{Certificate: [][]byte{s.Sign(template, &key.PublicKey, s.Cert)}, PrivateKey: key}
 }
 
-// Must returns v, and panics if there is an error.
+// Must returns v, or panics if err is not nil.
 func Must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
