@@ -1,47 +1,47 @@
-// Package drill runs a whole application in full servers, through the accidents of ordinary operation, and counts the
-// harm that the application would notice. It has only tests, which need Linux, npm, pip and a build tag:
+// Package drill runs a complete application against full servers, puts them through the incidents of ordinary
+// operation, and counts the harm that the application would notice. It contains only tests, which need Linux, npm, pip
+// and a build tag:
 //
 //	go test -tags processes ./cluster/internal/tests/drill -v -short
 //	go test -tags processes ./cluster/internal/tests/drill -v -timeout 30m
 //	go test -tags processes ./cluster/internal/tests/drill -v -short -timeout 0 -run /replicated \
 //		-drill.duration 1h -drill.settings 'maxmemory-policy allkeys-lhd; reads lease'
 //
-// The test fails for any harm. Without -short, it also runs two controls, Redis 8.8 (in the variable REDIS8) and the
-// last release, both with LRU and without further settings. It then allows the lower of their counts. Redis is always
-// one server, with an append-only file where Duva has a log. drill_test.go has the other flags. Try a policy that
-// weighs sizes also with -drill.page 30, which makes locks larger than pages.
+// Any harm fails the test. Without -short, it also runs two controls, Redis 8.8 (from $REDIS8) and the last release,
+// both with LRU and no other settings, and then tolerates the lower of their counts. Redis always runs as a single
+// server, with an append-only file in the modes where Duva has a log. See drill_test.go for the other flags. For a
+// policy that weighs sizes, also try -drill.page 30, which makes locks larger than pages.
 //
 // # The application
 //
-// A page cache keeps the server full. Beside it are sessions, locks, a rate limiter, a subscriber at each node, and
-// two queues with delayed jobs: real BullMQ, whose jobs report their progress, and scripts like those of Laravel. The
-// clients use all nodes.
+// A page cache keeps the server full. Alongside it are sessions, locks, a rate limiter, a subscriber on each node, and
+// two queues with delayed jobs: real BullMQ, whose jobs report their progress, and scripts like Laravel's. The clients
+// use all nodes.
 //
 // # The modes
 //
-// The modes standalone, log and replicated have memory and disks of the sizes that the manual recommends. They begin
-// with the last release, and are upgraded while one node misses an election and needs a snapshot. Then follow a
-// backlog and its draining, a paused node, a failover, a kill and a power cut, as far as the mode survives these.
+// The standalone, log and replicated modes use the memory and disk sizes that the manual recommends. They start on the
+// last release, and are upgraded while one node misses an election and needs a snapshot. Next come a backlog and its
+// draining, a paused node, a failover, a kill and a power cut, as far as the mode can survive them.
 //
-// The servers read the size of their memory in /proc, and that of their disk in maxdisk. The system enforces neither.
+// The servers read their memory size from /proc, and their disk size from maxdisk. The OS enforces neither.
 //
-// The modes queues and queues-log have no maxmemory, and only the queues. Their backlog nearly fills the machine. They
-// also run real Dramatiq, which does not repeat a job whose reply an outage has lost. -short leaves out
-// queues-log.
+// The queues and queues-log modes have no maxmemory, and run only the queues. Their backlog nearly fills the machine.
+// They also run real Dramatiq, which doesn't retry a job whose reply was lost in an outage. -short skips queues-log.
 //
-// Without -short, a further test splits a replicated cluster with spread-keys, adds three nodes, and kills the leader
-// of the home. Six nodes must then hold at least 1.6 times the pages of three. It has no controls. With
-// -drill.duration, the six nodes go through backlogs, pauses and kills for that long.
+// Without -short, another test splits a replicated cluster that uses spread-keys, adds three nodes, and kills the home
+// shard's leader. Six nodes must then hold at least 1.6 times as many pages as three did. This test has no controls.
+// With -drill.duration, the six nodes go through backlogs, pauses and kills for that long.
 //
 // # Design
 //
-// The counts must not depend on the speed of the machine. So the application advances in steps, each of which writes
-// a hundredth of maxmemory, and no TTL ends during a run. Free-running clients would let a stalled one lose its session
-// by rights. Only publishers and the workers of BullMQ run on their own, so that accidents meet requests in flight.
+// The counts must not depend on the machine's speed. The application therefore advances in steps, each of which writes
+// 1% of maxmemory, and no TTL expires during a run. With free-running clients, a stalled client could legitimately lose
+// its session. Only the publishers and the BullMQ workers run freely, so that incidents hit requests in flight.
 //
-// A client repeats a request after an outage, as libraries do. The table shows how often, but the test does not judge
-// that. With maxmemory, a peak above the RAM is a harm. The peak leaves out mapped files, which the kernel can drop.
+// Clients retry requests after an outage, as libraries do. The table shows how often, but the test doesn't judge that.
+// With maxmemory, peak memory above the RAM counts as harm. The peak excludes mapped files, which the kernel can drop.
 //
-// Redis with an append-only file forgets in a restart which keys were in use, and then evicts at random. So the drill
-// deletes some pages before it restarts all servers, and does not test the first evictions after that.
+// When Redis restarts from an append-only file, it forgets which keys were in use, and then evicts at random. The drill
+// therefore deletes some pages before it restarts all servers, and doesn't test the first evictions afterwards.
 package drill
