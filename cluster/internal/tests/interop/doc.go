@@ -1,5 +1,5 @@
-// Package interop tests a server from the outside, beside real programs: Redis, Valkey, PostgreSQL and client
-// libraries. It has only tests, and most of them need a build tag.
+// Package interop tests a server from the outside, together with real programs: Redis, Valkey, PostgreSQL and client
+// libraries. It contains only tests, most of which need a build tag.
 //
 //	go test ./cluster/internal/tests/interop -tags interop
 //	go test ./cluster/internal/tests/interop -tags clients -run RealClients
