@@ -1,5 +1,5 @@
-// Package layout has the tests for the rules of the source code: which package may import which, where goroutines
-// start, what a core must not use, and where files lie. It has no other code.
+// Package layout tests the source code's structural rules: which package may import which, where goroutines may be
+// started, what a core must not use, and where files belong. It has no other code.
 //
-// A new package needs a row in rooms_test.go. The reason for each rule stands beside it.
+// A new package needs a row in rooms_test.go. The reason for each rule is given next to it.
 package layout
