@@ -1,9 +1,9 @@
-// Package manual has the tests of README.md and of the manual in .docs. It has no code of its own.
+// Package manual tests README.md and the manual in .docs. It has no other code.
 //
-//   - Each link leads to a file and a heading, and README.md leads to each page.
-//   - Most pages in .docs/reference come from the program's tables. The flag -update writes them.
-//   - A table explains each id that the code cites.
-//   - The examples of README.md and start.md print what the pages say, and stop what they start. This test needs the
-//     build tag processes.
-//   - The programs of connect.md reach their servers. This test also needs the build tag clients.
+//   - Every link points to an existing file and heading, and every page is reachable from README.md.
+//   - Most pages in .docs/reference are generated from the server's tables. The -update flag rewrites them.
+//   - Every ID that the code cites is explained in a table.
+//   - The examples in README.md and start.md print what the pages say, and stop what they start. This test needs the
+//     processes build tag.
+//   - The programs in connect.md reach their servers. This test also needs the clients build tag.
 package manual
