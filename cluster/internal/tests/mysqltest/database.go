@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Database is the part of a server that belongs to one test.
+// Database is one test's database on a shared server.
 type Database struct {
 	*Server
 	Name string
@@ -36,7 +36,8 @@ func (d *Database) SQL(text string) string {
 	return d.sql(d.t, d.Name, text)
 }
 
-// Client returns the command for a session. It reads statements, prints each result at once, and ends at an error.
+// Client returns a command that runs a session. It reads statements, prints each result immediately, and exits on
+// error.
 func (d *Database) Client() *exec.Cmd { return d.client(d.Name) }
 
 func (s *Server) client(database string) *exec.Cmd {

@@ -22,10 +22,10 @@ const (
 	MariaDB Product = "MariaDB"
 )
 
-// Products has all products.
+// Products lists all products.
 var Products = []Product{MySQL, MariaDB}
 
-// program returns the path of the server. The test fails if the server or the client is not installed.
+// program returns the path of the server binary. The test fails if the server or the client is not installed.
 func (p Product) program(t testing.TB) string {
 	t.Helper()
 	path, err := exec.LookPath("/usr/sbin/mariadbd")
@@ -59,8 +59,8 @@ func (p Product) flags(data string) []string {
 		"--innodb-log-writer-threads=OFF", "--performance-schema=OFF")
 }
 
-// template returns the data directory of a new server. Initializing one costs more than most tests, so it stays in
-// the user's cache directory for each build of the server.
+// template returns a freshly initialized data directory. Initializing one takes longer than most tests, so it is cached
+// in the user's cache directory for each build of the server.
 func (p Product) template(t testing.TB) string {
 	t.Helper()
 	program := p.program(t)
@@ -83,7 +83,7 @@ func (p Product) template(t testing.TB) string {
 	out, err := exec.Command(program, append(p.flags(data), flags...)...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.NoError(t, os.RemoveAll(data+"/auto.cnf"))      // each server needs its own UUID
-	if err := os.Rename(data, template); !os.IsExist(err) { // another test may have been faster
+	if err := os.Rename(data, template); !os.IsExist(err) { // another test may have created it first
 		require.NoError(t, err)
 	}
 	return template

@@ -1,7 +1,7 @@
-// Package mysqltest starts real MySQL and MariaDB servers for tests. MySQL is the mysqld in the variable MYSQLD.
-// MariaDB and the client for both are those of Debian.
+// Package mysqltest starts real MySQL and MariaDB servers for tests. MySQL is the mysqld binary in $MYSQLD. MariaDB,
+// and the client used for both, come from Debian's packages.
 //
-// A start takes seconds, so subtests share a server, and each has a database of its own:
+// Startup takes seconds, so subtests share a server, and each gets its own database:
 //
 //	server := mysqltest.Start(t, mysqltest.MariaDB)
 //	t.Run("name", func(t *testing.T) {
@@ -25,22 +25,22 @@ import (
 	"duva/resp/proctest"
 )
 
-// Server is a running server whose binlog can be followed. Its superuser is admin with the password secret.
+// Server is a running server with its binlog enabled. Its superuser is "admin", with the password "secret".
 type Server struct {
 	Product Product
-	Port    string // of 127.0.0.1
+	Port    string // on 127.0.0.1
 
 	t         testing.TB
-	dir       string // has the socket and the directory data
+	dir       string // contains the socket and the data directory
 	flags     []string
 	process   *proctest.Process
 	databases atomic.Int32
 }
 
-// Start starts a server, which ends with the test. flags replace the defaults.
+// Start starts a server that runs until the test ends. flags override the defaults.
 func Start(t testing.TB, product Product, flags ...string) *Server {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "mysql") // t.TempDir is too long for a socket's name
+	dir, err := os.MkdirTemp("", "mysql") // t.TempDir is too long for a socket path
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	require.NoError(t, os.CopyFS(dir+"/data", os.DirFS(product.template(t))))
@@ -59,7 +59,7 @@ func Start(t testing.TB, product Product, flags ...string) *Server {
 	return s
 }
 
-// launch starts the process, and returns the condition that it listens.
+// launch starts the process, and returns a function that checks whether it is listening.
 func (s *Server) launch() func() error {
 	s.process = proctest.Start(s.t, exec.Command(s.Product.program(s.t), s.flags...))
 	return s.process.Printed("ready for connections")
@@ -68,13 +68,13 @@ func (s *Server) launch() func() error {
 // Stop stops the server. Restart starts it again.
 func (s *Server) Stop() { _ = s.process.Stop(syscall.SIGTERM) }
 
-// Restart ends all connections, and starts the server again on the same port.
+// Restart closes all connections, and restarts the server on the same port.
 func (s *Server) Restart() {
 	s.Stop()
 	proctest.Await(s.t, s.launch())
 }
 
-// Crash ends the server without a word to its clients, and starts it again on the same port. It loses no commit.
+// Crash kills the server without notifying its clients, and restarts it on the same port. No commits are lost.
 func (s *Server) Crash() {
 	s.process.Kill()
 	s.Restart()
