@@ -1,4 +1,4 @@
-// Command plot draws a chart of the manual from the output of BenchmarkBreadth or BenchmarkResident.
+// Command plot draws a chart for the manual from the output of BenchmarkBreadth or BenchmarkResident.
 //
 //	go run ./cluster/internal/tests/plot < .docs/breadth.txt > .docs/breadth.svg
 //	go run ./cluster/internal/tests/plot < .docs/misses.txt > .docs/misses.svg
@@ -54,7 +54,7 @@ type setup struct {
 
 type workload struct {
 	name  string
-	ratio float64 // of Duva's CPU time to that of Redis
+	ratio float64 // Duva's CPU time divided by Redis's
 }
 
 // result matches a line with a setup, a workload and its ratio. The names need no escaping in XML.
@@ -116,7 +116,7 @@ func (a axis) x(value float64) int {
 	return left + int(math.Round((right-left)*(math.Log2(value)-a.from)/(a.to-a.from)))
 }
 
-// image is an SVG image that lacks only its closing tag.
+// image is an SVG image that is complete except for its closing tag.
 type image struct{ strings.Builder }
 
 func newImage(height int, title string) *image {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// servers are the lines of the chart of hit rates.
+// servers lists the lines in the hit rate chart.
 var servers = []struct{ id, name, colour string }{
 	{"duva-lhd", "Duva, LHD, compression", "#2563eb"},
 	{"redis-lfu", "Redis 8.8, LFU", "#dc2626"}, {"redis-lru", "Redis 8.8, LRU", "#6b7280"},
@@ -17,13 +17,13 @@ var servers = []struct{ id, name, colour string }{
 // missesResult matches a line with a server, its hit rate and its resident memory.
 var missesResult = regexp.MustCompile(`(?m)^BenchmarkResident/([\w-]+)/.*\s([\d.]+) %hits\s+([\d.]+) resident-MB`)
 
-// drawMisses returns an SVG image with the hit rate of each server against its memory.
+// drawMisses returns an SVG image that plots each server's hit rate against its memory.
 func drawMisses(output string) (string, error) {
 	const bottom, step = 264, 5 // step is the distance between the horizontal lines, in percentage points
 	type run struct{ rate, size float64 }
 	a, low, high, runs := axis{math.Inf(1), 0}, 100.0, 0.0, map[string][]run{}
 	for _, line := range missesResult.FindAllStringSubmatch(output, -1) {
-		rate, _ := strconv.ParseFloat(line[2], 64) // missesResult admits only numbers
+		rate, _ := strconv.ParseFloat(line[2], 64) // missesResult matches only numbers
 		size, _ := strconv.ParseFloat(line[3], 64)
 		runs[line[1]] = append(runs[line[1]], run{rate, size})
 		a = axis{min(a.from, math.Floor(math.Log2(size))), max(a.to, math.Ceil(math.Log2(size)))}
