@@ -1,5 +1,6 @@
-// Package processes has the tests and benchmarks that run clusters of real processes. It has no code of its own.
+// Package processes contains the tests and benchmarks that run clusters of real processes. It has no other code.
 //
-// The tests kill, stop and separate servers while clients write, and see them only from the outside. They need the
-// build tag processes. Those with real libraries also need the tag clients, and those of the console the tag browser.
+// The tests kill, stop and partition servers while clients write, and observe them only from the outside. They need the
+// processes build tag. Tests that use real client libraries also need the clients tag, and console tests need the
+// browser tag.
 package processes
