@@ -1,13 +1,14 @@
-// Package release has the tests that keep the promises of the releases in releases_test.go. It has no other code.
+// Package release tests the compatibility promises of the releases listed in releases_test.go. It has no other code.
 //
 //   - Programs that import the packages still compile: testdata/api.txt lists the exported names and constant values.
 //   - Commands, settings, INFO fields and metrics keep their names: testdata/names.txt lists them.
-//   - Files that a release wrote open whole: testdata/release has its dump, its log, and the directories of clusters.
-//   - Each kind of cluster upgrades node by node while clients write. This test builds the releases from the history
-//     of the repository, and needs the build tag processes. With -short it upgrades only from the last release.
-//   - A logged write that the budget of memory has ended is replayed up to the same point.
-//   - A cluster upgrades and grows in the folders that --init of a release wrote.
-//   - A backup has the same result on each way into a server, and a start or a save loses no file silently.
+//   - Files written by a release load completely: testdata/release holds its RDB file, log and cluster directories.
+//   - Each kind of cluster upgrades node by node while clients write. This test builds the releases from the
+//     repository's history, and needs the processes build tag. With -short, it upgrades only from the last release.
+//   - A logged write that was cut short by the memory budget is replayed up to the same point.
+//   - A cluster can upgrade and grow in the folders that a release's --init created.
+//   - A backup gives the same result however it is loaded into a server, and neither startup nor a save silently loses
+//     a file.
 //
-// .docs/dev/release.md says how to add another release.
+// .docs/dev/release.md explains how to add a release.
 package release
