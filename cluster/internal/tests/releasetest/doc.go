@@ -1,4 +1,4 @@
 // Package releasetest builds earlier releases for the upgrade tests and the application drill.
 //
-// The programs stay in the folder duva-releases of the user's cache directory, which may be deleted between runs.
+// The binaries are cached in duva-releases under the user's cache directory, which is safe to delete between runs.
 package releasetest

@@ -14,8 +14,8 @@ import (
 // Last is the commit of the last release.
 const Last = "713f724e"
 
-// Program returns the path of the program of a commit. The first call on a machine builds it from the history of the
-// repository.
+// Program returns the path of the server binary for a commit. The first call on a machine builds it from the
+// repository's history.
 func Program(t testing.TB, commit string) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
@@ -38,9 +38,9 @@ func Program(t testing.TB, commit string) string {
 	archive := filepath.Join(sources, "sources.tar")
 	run("git", "-C", run("git", "rev-parse", "--show-toplevel"), "archive", "-o", archive, commit)
 	run("tar", "-C", sources, "-xf", archive)
-	// Later runs must not inherit the race detector from the GOFLAGS of this one.
+	// Later runs must not inherit the race detector from this run's GOFLAGS.
 	run("go", "build", "-C", sources, "-trimpath", "-race=false", "-buildvcs=false", "-o", "duva")
-	// Tests of several packages may build it at the same time, and none may see half a file.
+	// Several packages' tests may build it concurrently, and none of them may see a partial file.
 	require.NoError(t, os.Rename(filepath.Join(sources, "duva"), program))
 	return program
 }
