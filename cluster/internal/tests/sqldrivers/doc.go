@@ -1,7 +1,8 @@
-// Package sqldrivers has the one suite that all drivers of SQL databases must pass. It has no code of its own.
+// Package sqldrivers is the contract test suite that every SQL database driver must pass. It contains only tests.
 //
-// Each clause of the contract runs the program beside PostgreSQL, MySQL and MariaDB, and sees both from the outside.
-// A clause may spell its SQL in two dialects, but expects the same replies unless it says why they differ.
+// Each clause of the contract runs the server against PostgreSQL, MySQL and MariaDB, and observes both the server and
+// the database from the outside. A clause may write its SQL in two dialects, but expects the same replies unless it
+// explains why they differ.
 //
 //	go test -tags interop ./cluster/internal/tests/sqldrivers -run Contract/MariaDB
 package sqldrivers
