@@ -12,7 +12,7 @@ var recommendedSettings = []struct{ name, value string }{
 	{"maxmemory", "4gb"}, {"maxmemory-policy", "allkeys-lhd"}, {"compression", "yes"},
 }
 
-// RecommendedFlags returns the settings that the README recommends, in the form of the command line.
+// RecommendedFlags returns the settings that the README recommends, as command-line flags.
 func RecommendedFlags() []string { return withRecommended(nil) }
 
 func withRecommended(flags []string) []string {
@@ -24,11 +24,12 @@ func withRecommended(flags []string) []string {
 	return flags
 }
 
-// Recommended selects the tests of a package whose servers get the recommended settings, and compress every value that
-// they can, however short. The flags of a test take precedence. TEST_RECOMMENDED=all or none overrides the selection.
+// Recommended selects the tests in a package whose servers run with the recommended settings, and compress every value
+// that they can, however short. A test's own flags take precedence. TEST_RECOMMENDED=all or none overrides the
+// selection.
 type Recommended struct{ names *regexp.Regexp }
 
-// Recommend selects the tests whose names begin with "Test" and one of some regular expressions.
+// Recommend selects the tests whose names start with "Test" followed by one of the given regular expressions.
 func Recommend(patterns ...string) Recommended {
 	return Recommended{regexp.MustCompile("^Test((" + strings.Join(patterns, ")|(") + "))")}
 }
@@ -39,7 +40,7 @@ func (r Recommended) Has(t testing.TB) bool {
 	return choice == "all" || choice != "none" && r.names.MatchString(t.Name())
 }
 
-// Flags completes the flags of a node in the process of a test. Its Ports.CompressAll should be the result of Has.
+// Flags completes the flags for an in-process node. The node's Ports.CompressAll should be set to the result of Has.
 func (r Recommended) Flags(t testing.TB, flags []string) []string {
 	if !r.Has(t) {
 		return flags

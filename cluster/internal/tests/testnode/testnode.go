@@ -1,7 +1,8 @@
-// Package testnode runs a standalone node in the process of a test, with real goroutines, until the test ends.
+// Package testnode runs a standalone node inside a test's process, with real goroutines, until the test ends.
 //
-// It is the part of package duvatest that needs no sockets. So the tests of netio and console can use it too, although
-// duvatest imports these packages. It must not import testify, which would reach the modules that use duvatest.
+// It is the part of package duvatest that needs no sockets, so the tests of netio and console can use it even though
+// duvatest imports those packages. It must not import testify, which would become a dependency of every module that
+// uses duvatest.
 package testnode
 
 import (
@@ -15,7 +16,7 @@ import (
 	"duva/config"
 )
 
-// Config parses settings in the form of the command line. By default the system chooses a free port.
+// Config parses settings given as command-line flags. By default, the OS chooses a free port.
 func Config(t testing.TB, settings ...string) *config.Config {
 	t.Helper()
 	cfg, err := config.Load(append([]string{"--port", "0"}, settings...), nil, os.ReadFile)
@@ -25,13 +26,13 @@ func Config(t testing.TB, settings ...string) *config.Config {
 	return cfg
 }
 
-// Start starts a node, which then owns ports.Origins. clock is its wall clock; nil: that of the machine. A panic of an
-// actor fails the test.
+// Start starts a node, which takes ownership of ports.Origins. clock is its wall clock, or nil for the machine's. A
+// panic in an actor fails the test.
 func Start(t testing.TB, cfg *config.Config, ports node.Ports, clock func() time.Time) *node.Node {
 	var sys *actor.System
 	panicked := func(name string, value any, stack []byte) {
 		t.Errorf("the server's actor %s panicked: %v\n%s", name, value, stack)
-		sys.Stop() // otherwise its clients would wait for ever, and so would the end of the test
+		sys.Stop() // otherwise its clients, and the test, would hang forever
 	}
 	sys = actor.New(actor.Options{Logger: ports.Logger, Clock: clock, OnPanic: panicked})
 	t.Cleanup(func() {
@@ -43,7 +44,7 @@ func Start(t testing.TB, cfg *config.Config, ports node.Ports, clock func() time
 	return node.New(sys, cfg, ports)
 }
 
-// Server is a netio.Server.
+// Server is implemented by netio.Server.
 type Server interface {
 	Serve()
 	Shutdown(grace time.Duration)
