@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// The formats follow the serializers of their languages, as far as these records need it.
+// The formats imitate each language's serializer, to the extent that these records need.
 
 var big, little = binary.BigEndian, binary.LittleEndian
 
-// scalar is the type that the text of a column suggests.
+// scalar is the type inferred from a column's text.
 type scalar uint8
 
 const (
 	null    scalar = iota
-	integer        // of 32 bits
+	integer        // fits in 32 bits
 	float
 	word
 )
@@ -128,7 +128,7 @@ func djangoModel(r row) ([]byte, error) {
 		}
 	}
 	b = append(b, modelEnd...)
-	frame := little.AppendUint64([]byte("\x80\x05\x95"), uint64(len(b))) // of protocol 5
+	frame := little.AppendUint64([]byte("\x80\x05\x95"), uint64(len(b))) // pickle protocol 5
 	return append(frame, b...), nil
 }
 
@@ -141,7 +141,7 @@ func appendPickled(b []byte, text string) []byte {
 	return append(append(b, text...), 0x94)
 }
 
-// phpInvoice follows PHP's serialize. It leaves out the customer.
+// phpInvoice imitates PHP's serialize. It omits the customer.
 func phpInvoice(lines []row) ([]byte, error) {
 	date, err := time.Parse("1/2/2006 15:04", lines[0].get("InvoiceDate"))
 	if err != nil {
@@ -177,11 +177,11 @@ const (
 		"J\x00\x0cleastSigBitsJ\x00\x0bmostSigBitsxp"
 	firstDouble = "sr\x00\x10java.lang.Double\x80\xb3\xc2J)k\xfb\x04\x02\x00\x01D\x00\x05valuex" +
 		"r\x00\x10java.lang.Number\x86\xac\x95\x1d\x0b\x94\xe0\x8b\x02\x00\x00xp"
-	nextDouble = "sq\x00~\x00\x0a" // refers to its class by the number of the objects before that
+	nextDouble = "sq\x00~\x00\x0a" // a back reference to the class, by its object number
 	javaNull   = 'p'
 )
 
-// javaBrewery leaves out the street and the telephone.
+// javaBrewery imitates Java serialization. It omits the street and the phone number.
 func javaBrewery(r row) ([]byte, error) {
 	id, err := hex.DecodeString(strings.ReplaceAll(r.get("id"), "-", ""))
 	if err != nil || len(id) != 16 {

@@ -1,8 +1,8 @@
-// Command values converts public records to the values of the benchmarks, in the formats that applications cache.
+// Command values converts public data sets into the values that the benchmarks use, in formats that applications cache.
 //
 //	go run ./cluster/internal/tests/values SOURCES VALUES
 //
-// .docs/dev/benchmarks.md lists the files of SOURCES. VALUES gets a folder for each kind, with a file for each value.
+// .docs/dev/benchmarks.md lists the files in SOURCES. VALUES gets one folder per kind, with one file per value.
 package main
 
 import (
@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 )
 
-// kinds has the kinds of values. Beyond the most values, an even sample is taken.
+// kinds lists the kinds of values. If a source has more than limit values, an evenly spaced sample is taken.
 var kinds = []struct {
 	name, source string
 	most         int
@@ -38,7 +38,7 @@ func main() {
 	}
 }
 
-// convertAll writes nothing unless all sources are right.
+// convertAll converts all sources. It writes nothing unless all of them are valid.
 func convertAll(sources, target string) error {
 	all := make([][][]byte, len(kinds))
 	for i, kind := range kinds {
@@ -62,7 +62,7 @@ func convertAll(sources, target string) error {
 	return nil
 }
 
-// sample returns up to most values at even distances.
+// sample returns up to limit evenly spaced values.
 func sample(all [][]byte, most int) [][]byte {
 	some := make([][]byte, min(len(all), most))
 	for i := range some {

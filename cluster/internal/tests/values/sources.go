@@ -34,7 +34,7 @@ func readRows(path string) (rows []row, err error) {
 	return rows, err
 }
 
-// eachRow returns a conversion that makes a value of each row.
+// eachRow returns a conversion that turns each row into one value.
 func eachRow(format func(row) ([]byte, error)) func(path string) ([][]byte, error) {
 	return func(path string) (values [][]byte, err error) {
 		rows, err := readRows(path)
@@ -49,7 +49,7 @@ func eachRow(format func(row) ([]byte, error)) func(path string) ([][]byte, erro
 	}
 }
 
-// orders returns the invoices with up to 100 lines. The rows of an invoice follow each other.
+// orders returns the invoices that have up to 100 lines. An invoice's rows must be consecutive.
 func orders(path string) (values [][]byte, err error) {
 	rows, err := readRows(path)
 	for len(rows) > 0 {
@@ -69,7 +69,7 @@ func orders(path string) (values [][]byte, err error) {
 	return values, err
 }
 
-// eachFile visits the files with a suffix in a folder and below.
+// eachFile visits the files with the given suffix in a folder and its subfolders.
 func eachFile(folder, suffix string, visit func(content []byte) error) error {
 	files := os.DirFS(folder)
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
