@@ -12,7 +12,7 @@ func TestWritesAreRefusedBeforeNumbersRunOut(t *testing.T) {
 	assert.Equal(t, "+OK\r\n", c.do("SET", "k", "v"))
 	k := c.keys.layout.Key([]byte("k"))
 	s := &c.keys.shards[k.Shard].st.slabs
-	s.MostChunks, _ = s.Chunks()
+	s.MaxChunks, _ = s.Chunks()
 	assert.Equal(t, "+OK\r\n", c.do("SET", "k", "v"))
 	s.Alloc(1000)
 	assert.Equal(t, "-OOM command not allowed when used memory > 'maxmemory'.\r\n", c.do("SET", "k", "w"))

@@ -65,7 +65,7 @@ func (st *store) overdrawn() bool {
 	return overdraws(st.numbered(), st.ceilings.keys) || st.chunksOverdrawn() || st.annexed().overdrawn > 0
 }
 
-func (st *store) chunksOverdrawn() bool { return overdraws(st.slabs.Numbered(), st.slabs.MostChunks) }
+func (st *store) chunksOverdrawn() bool { return overdraws(st.slabs.Numbered(), st.slabs.MaxChunks) }
 
 func overdraws(n, ceiling int) bool { return n > ceiling+ceiling/overdrawnPart }
 
@@ -86,10 +86,10 @@ func (st *store) numbered() int { return max(st.slabs.Live-st.containers.cells.l
 func (s *Space) Headroom() (bytes int64, near bool) {
 	st := s.stores[0]
 	keys, chunks := st.numbered(), st.slabs.Numbered()
-	if keys <= st.ceilings.keys/2 && chunks <= st.slabs.MostChunks/2 {
+	if keys <= st.ceilings.keys/2 && chunks <= st.slabs.MaxChunks/2 {
 		return 0, false
 	}
-	filled := max(float64(keys)/float64(st.ceilings.keys), float64(chunks)/float64(st.slabs.MostChunks))
+	filled := max(float64(keys)/float64(st.ceilings.keys), float64(chunks)/float64(st.slabs.MaxChunks))
 	return int64(float64(st.used()) * ((1-1.0/evictedPart)/filled - 1)), true
 }
 

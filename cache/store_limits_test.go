@@ -21,7 +21,7 @@ func TestHeadroomEndsBeforeWritesAreRefusedAtACeiling(t *testing.T) {
 		key := func(i int) string { return fmt.Sprint("{a}", i, strings.Repeat("k", tt.keyBytes)) }
 		own := c.keys.Owned(c.keys.layout.Owner(c.keys.layout.Shard(Slot([]byte("a")))))
 		own.LimitKeys(200)
-		own.stores[0].slabs.MostChunks, own.stores[0].slabs.Full = tt.mostChunks, 4<<10
+		own.stores[0].slabs.MaxChunks, own.stores[0].slabs.Full = tt.mostChunks, 4<<10
 		for i := range tt.stored {
 			room, near := own.Headroom()
 			assert.True(t, near || i <= tt.stored/2, "%s: near after %d", name, i)
@@ -82,7 +82,7 @@ func TestALoadStopsALittleAboveEachCeiling(t *testing.T) {
 		add   func(*Items, int)
 	}{
 		"keys":     {func(st *store) { st.ceilings.keys = ceiling }, text},
-		"chunks":   {func(st *store) { st.slabs.MostChunks, st.slabs.Full = ceiling, 4<<10 }, text},
+		"chunks":   {func(st *store) { st.slabs.MaxChunks, st.slabs.Full = ceiling, 4<<10 }, text},
 		"elements": {func(st *store) { st.ceilings.elements = ceiling }, element},
 	} {
 		c := newTestClient(t)

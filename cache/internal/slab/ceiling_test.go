@@ -19,7 +19,7 @@ func TestNumbersLastForTwoBillionRecordsAndATebibyte(t *testing.T) {
 		require.True(t, cells == maxCells || cells < maxCells && cells*int(k.cell) >= leastBytes, "%d bytes", k.cell)
 	}
 	smaller := classCount * (1 + fittedEach) * 2 * hugeFrom // chunks before the classes are large
-	assert.Less(t, smaller+2_000_000_000/maxCells+(1<<40)/leastBytes, s.MostChunks)
+	assert.Less(t, smaller+2_000_000_000/maxCells+(1<<40)/leastBytes, s.MaxChunks)
 }
 
 func TestTheLastNumberHoldsRecords(t *testing.T) {

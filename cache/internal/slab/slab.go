@@ -74,9 +74,9 @@ type Allocator struct {
 	share int  // see SetShare
 
 	// Tests lower these limits.
-	Density    Density
-	Full       int // size of a large chunk in bytes
-	MostChunks int // see Exhausted
+	Density   Density
+	Full      int // size of a large chunk in bytes
+	MaxChunks int // see Exhausted
 }
 
 // class holds all cells of one size. Its chunks that have free cells form a ring, linked by chunk.next and chunk.prev.
@@ -150,7 +150,7 @@ func (s *Allocator) Suits(r Ref, n int) bool {
 
 // Init initializes an Allocator, which will call moves after copying a record to another cell.
 func (s *Allocator) Init(moves func(from, to Ref)) {
-	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MostChunks: maxChunks - reserveChunks}
+	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MaxChunks: maxChunks - reserveChunks}
 	s.share = unlimited
 	s.Reset()
 }
@@ -159,7 +159,7 @@ func (s *Allocator) Init(moves func(from, to Ref)) {
 func (s *Allocator) Reset() {
 	*s = Allocator{
 		moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, released: noRef,
-		dense: s.dense, share: s.share, Density: s.Density, Full: s.Full, MostChunks: s.MostChunks,
+		dense: s.dense, share: s.share, Density: s.Density, Full: s.Full, MaxChunks: s.MaxChunks,
 	}
 	s.classes = make([]class, classCount)
 	for i := range s.classes {
@@ -209,7 +209,7 @@ func (s *Allocator) Overhead() int {
 }
 
 // Exhausted reports whether chunk numbers are about to run out.
-func (s *Allocator) Exhausted() bool { return s.Numbered() > s.MostChunks }
+func (s *Allocator) Exhausted() bool { return s.Numbered() > s.MaxChunks }
 
 // Numbered returns how many chunk numbers are in use.
 func (s *Allocator) Numbered() int { return len(s.memory) - len(s.numbers) }
