@@ -98,7 +98,7 @@ func (s *poppers) yield(w *waiter, key, before int) bool {
 	if w.yieldsTo != oldest {
 		w.yieldsTo, w.since = oldest, now
 	}
-	if now-w.since >= clienthints.Patience {
+	if now-w.since >= clienthints.YieldTimeout {
 		s.hints.board.Distrust(queueOf(&w.call, key), oldest, now)
 		return s.yield(w, key, before)
 	}
@@ -160,11 +160,11 @@ func newBlockedHints(log *logState, links clienthints.Links) *blockedHints {
 
 // HearHint delivers a frame that another node sent through Ports.Hints. It is safe for concurrent use.
 func (n *Node) HearHint(from [20]byte, frame []byte) {
-	if clienthints.OfReads(frame) {
+	if clienthints.IsForReads(frame) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
 		return
 	}
-	if shard, ok := clienthints.OfRecall(frame); ok {
+	if shard, ok := clienthints.RecallShard(frame); ok {
 		n.offerRecall(shard, from, frame)
 		return
 	}
@@ -182,7 +182,7 @@ func (h *blockedHints) hear(from clienthints.NodeID, frame []byte) {
 	if h.log.Sealed() {
 		return
 	}
-	h.board.Hear(from, frame, h.log.on.Elapsed())
+	h.board.HandleFrame(from, frame, h.log.on.Elapsed())
 	if h.due != 0 {
 		h.flushSoon()
 	}
@@ -214,7 +214,7 @@ func (h *blockedHints) tick() {
 
 // flushSoon announces the board's changes after the current turn, once its minimum interval between flushes has passed.
 func (h *blockedHints) flushSoon() {
-	due := h.flushed + h.board.Rest()
+	due := h.flushed + h.board.FlushInterval()
 	if h.due != 0 && h.due <= due {
 		return
 	}

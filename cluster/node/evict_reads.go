@@ -70,7 +70,7 @@ func (l *readLister) tick() {
 	if !l.ticking {
 		l.buffer = nil
 	} else if l.buffer == nil {
-		l.buffer = make([]byte, 0, clienthints.MostReadBytes/max(1, len(n.shards)/ledPart))
+		l.buffer = make([]byte, 0, clienthints.MaxReadBytes/max(1, len(n.shards)/ledPart))
 	}
 	l.buffer = l.actor.space.TakeReads(l.time(), l.buffer)
 	if len(l.buffer) > 0 {
@@ -142,7 +142,7 @@ func (r *readRelay) Receive(m relayMessage) {
 		r.reads.Send(r.byPeer(r.gathered), r.node.sys.Elapsed())
 		r.gathered = nil
 	case heardReads:
-		r.distribute(r.reads.Hear(m.from, m.frame, r.node.sys.Elapsed()))
+		r.distribute(r.reads.HandleFrame(m.from, m.frame, r.node.sys.Elapsed()))
 	}
 }
 

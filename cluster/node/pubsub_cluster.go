@@ -311,7 +311,7 @@ func (b *broadcaster) PushLogged(m broadcast.Message) {
 	b.Push(m)
 	// The leader may have died, so each replica relays the message, unless it is far behind.
 	route := b.route(m.Place.Shard)
-	current := route.Held && b.Now()-m.Place.Time < broadcast.Patience.Milliseconds()
+	current := route.Held && b.Now()-m.Place.Time < broadcast.WaitTimeout.Milliseconds()
 	if route.Led || current {
 		b.hub.Relay(m)
 	}

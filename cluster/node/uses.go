@@ -102,10 +102,10 @@ func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte
 	}
 	n, s := a.node, a.ownLogs[i]
 	uses := func(dst []byte, cursor uint64) ([]byte, uint64) {
-		bytes := clienthints.MostReadBytes / len(n.layout.Present()) // the lists share a connection with the logs
+		bytes := clienthints.MaxReadBytes / len(n.layout.Present()) // the lists share a connection with the logs
 		return a.space.AppendUses(dst, shard, cursor, bytes, n.now())
 	}
-	list := s.recall.Hear(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)
+	list := s.recall.HandleFrame(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)
 	s.recall.resumed = s.recall.resumed || len(list) > 0
 	a.space.HearUses(list, shard, s.recall.asked, n.now())
 	a.recallUses()

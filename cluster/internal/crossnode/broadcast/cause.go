@@ -35,10 +35,10 @@ const (
 	causeTime = logTime + 3*keptTime
 
 	// maxCauses limits the streams that a node follows. Beyond it, the node forgets the stream that it followed first.
-	mostCauses = 1024
+	maxCauses = 1024
 
 	// handoverTime is the timeout for a takeover. The other node may itself wait for up to WaitTimeout.
-	handoverTime = 3 * Patience
+	handoverTime = 3 * WaitTimeout
 
 	causeBytes = 3 * 8
 )
@@ -99,7 +99,7 @@ func (h *Hub) Follow(causes []Cause, now time.Duration) []Cause {
 			all[at] = c
 		}
 	}
-	h.causes = all[max(0, len(all)-mostCauses):]
+	h.causes = all[max(0, len(all)-maxCauses):]
 	return h.causes
 }
 

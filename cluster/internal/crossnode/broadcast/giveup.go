@@ -46,14 +46,14 @@ const (
 
 	logTicks     = int(logTime / TickPeriod)
 	keptTicks    = int(keptTime / TickPeriod)
-	patientTicks = int(Patience / TickPeriod)
+	patientTicks = int(WaitTimeout / TickPeriod)
 )
 
 // timedOut reports whether a message has waited long enough for the messages before it.
-func (g *Merger) outOfPatience(w *waiting) bool { return g.overdue(w, g.patience(w)) }
+func (g *Merger) timedOut(w *waiting) bool { return g.overdue(w, g.timeoutTicks(w)) }
 
 // timeoutTicks returns how many ticks a message may wait.
-func (g *Merger) patience(w *waiting) int {
+func (g *Merger) timeoutTicks(w *waiting) int {
 	m := &w.Message
 	c, waits := g.awaitedCause(m)
 	switch {
@@ -130,7 +130,7 @@ func (g *Merger) giveUpCause() bool {
 
 func (g *Merger) giveUpCauseOf(w *waiting) bool {
 	c, waits := g.awaitedCause(&w.Message)
-	if !waits || g.streamWith(c) != nil || !g.outOfPatience(w) {
+	if !waits || g.streamWith(c) != nil || !g.timedOut(w) {
 		return false
 	}
 	g.gaveUp = g.subscribers.Now()
@@ -163,7 +163,7 @@ func (g *Merger) willApply(p Place) bool {
 }
 
 func (g *Merger) overdue(w *waiting, ticks int) bool {
-	return g.ticks-w.since >= ticks || g.bytes > mostWaitingBytes
+	return g.ticks-w.since >= ticks || g.bytes > maxWaitingBytes
 }
 
 // overtake gives up on m's causes that have not passed. If one arrives later, its subscribers are disconnected.
@@ -172,7 +172,7 @@ func (g *Merger) overtake(m *Message) {
 		if g.streamWith(c) == nil && !g.lacks(c) || g.precedesStream(m, c.Stream) {
 			continue
 		}
-		if g.overtaken == nil || len(g.overtaken) == mostSources {
+		if g.overtaken == nil || len(g.overtaken) == maxSources {
 			g.overtaken = map[uint64]uint64{}
 		}
 		g.overtaken[c.Stream] = c.Number

@@ -97,7 +97,7 @@ type source struct {
 
 // maxSources limits the streams that a Hub remembers. At the limit, it forgets the stream that has been silent the
 // longest, whose process has probably exited.
-const mostSources = 1024
+const maxSources = 1024
 
 // New returns a Hub without peers. stream is a random number.
 func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, sender: sender{stream: stream}} }
@@ -238,7 +238,7 @@ func (h *Hub) sourceOf(f frame, now time.Duration) *source {
 		s = h.sources[i]
 		h.sources = slices.Delete(h.sources, i, i+1)
 	}
-	if len(h.sources) == mostSources {
+	if len(h.sources) == maxSources {
 		h.sources = slices.Delete(h.sources, 0, 1)
 	}
 	s.clock.note(f.time, now)

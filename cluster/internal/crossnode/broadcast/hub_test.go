@@ -159,27 +159,27 @@ func TestOnlyOnePublisherWaitsForASlowNode(t *testing.T) {
 	var counts []int
 	publish := func(now time.Duration) { a.Publish(Message{}, now, func(n int) { counts = append(counts, n) }) }
 	publish(0)
-	a.Tick(Patience - 1)
+	a.Tick(WaitTimeout - 1)
 	assert.Empty(t, counts)
-	a.Tick(Patience)
-	publish(Patience)
+	a.Tick(WaitTimeout)
+	publish(WaitTimeout)
 	assert.Equal(t, []int{0, 0}, counts)
-	settle(t, a, b, Patience)
-	publish(2 * Patience)
-	settle(t, a, b, 2*Patience)
+	settle(t, a, b, WaitTimeout)
+	publish(2 * WaitTimeout)
+	settle(t, a, b, 2*WaitTimeout)
 	assert.Equal(t, []int{0, 0, 2}, counts)
 	assert.Len(t, b.got, 3)
 }
 
 func TestTheStreamsOfEndedProcessesAreForgotten(t *testing.T) {
 	a, b := newEnd(), newEnd()
-	for i := range uint64(2 * mostSources) {
+	for i := range uint64(2 * maxSources) {
 		b.Receive(NodeID{}, frame{kind: probe, stream: 100 + i}.encode(), 0)
 		a.publish("x", 0)
 		a.pass(b, 0)
 	}
-	assert.Len(t, b.sources, mostSources)
-	assert.Len(t, b.got, 2*mostSources)
+	assert.Len(t, b.sources, maxSources)
+	assert.Len(t, b.got, 2*maxSources)
 }
 
 func TestANodeThatHasTakenOverNamesTheCauseForAWhile(t *testing.T) {
@@ -246,12 +246,12 @@ func TestAPublisherWaitsAsLongAsItsMessageSays(t *testing.T) {
 		return b.sent - now
 	}
 	assert.Equal(t, holdTime, publish(1))
-	assert.Zero(t, publish(Patience-1), "its wait ends with the first one")
+	assert.Zero(t, publish(WaitTimeout-1), "its wait ends with the first one")
 	a.SetPeers([]Peer{{Link: 1}})
 	assert.Zero(t, answers)
 	a.SetPeers([]Peer{{}})
 	assert.Equal(t, 2, answers)
-	assert.Zero(t, publish(Patience))
+	assert.Zero(t, publish(WaitTimeout))
 
 	a, b = newEnd(), newEnd()
 	a.Publish(Message{}, 1, func(int) {})

@@ -53,7 +53,7 @@ func (g *Merger) dropAhead(m *Message) {
 // as if they had arrived after it.
 func (g *Merger) dropAheadOfStalled() {
 	for _, s := range g.streams {
-		if _, waits := g.awaitedCause(&s.waiting[0].Message); !waits || !g.outOfPatience(s.waiting[0]) {
+		if _, waits := g.awaitedCause(&s.waiting[0].Message); !waits || !g.timedOut(s.waiting[0]) {
 			continue
 		}
 		for _, w := range s.waiting {
@@ -113,5 +113,5 @@ func (c *remoteClock) local(sent time.Duration) time.Duration {
 func (g *Merger) lacksCause(s *stream) bool {
 	w := s.waiting[0]
 	c, waits := g.awaitedCause(&w.Message)
-	return waits && g.lacks(c) && !g.outOfPatience(w)
+	return waits && g.lacks(c) && !g.timedOut(w)
 }

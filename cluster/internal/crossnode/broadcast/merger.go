@@ -114,8 +114,8 @@ const (
 	graceTicks = int(grace / TickPeriod)
 
 	// maxWaitingBytes limits a Merger's memory. Above it, all waits time out.
-	mostWaitingBytes = 64 << 20
-	waitingOverhead  = 192 // bytes of memory per waiting message, excluding its channel and text
+	maxWaitingBytes = 64 << 20
+	waitingOverhead = 192 // bytes of memory per waiting message, excluding its channel and text
 )
 
 // NewMerger returns an empty Merger.
@@ -255,7 +255,7 @@ func (g *Merger) step() bool {
 	case due == nil && g.giveUpCause():
 	case due == nil && next == nil:
 		return false
-	case due == nil && (g.outOfPatience(next.waiting[0]) || circular && g.overdue(next.waiting[0], patientTicks)):
+	case due == nil && (g.timedOut(next.waiting[0]) || circular && g.overdue(next.waiting[0], patientTicks)):
 		g.giveUpBefore(&next.waiting[0].Message)
 		g.passFirst(next)
 	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
@@ -293,7 +293,7 @@ func (g *Merger) dueLog() (due *logOrder) {
 		case waits, g.awaitsSender(e.Place):
 		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has this or an earlier message
 		// a stream may still deliver what a snapshot skipped
-		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e):
+		case g.lacksPredecessor(&e.Message) && !g.timedOut(e):
 		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards
 			due = l
 		}

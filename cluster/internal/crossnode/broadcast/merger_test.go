@@ -348,7 +348,7 @@ func TestMergerKeepsNoBufferOfItsCaller(t *testing.T) {
 func TestAFullMergerDoesNotWait(t *testing.T) {
 	l := newListeners()
 	l.play("B:3")
-	assert.Equal(t, 1, l.Add(Message{Channel: []byte("long"), Text: make([]byte, mostWaitingBytes)}))
+	assert.Equal(t, 1, l.Add(Message{Channel: []byte("long"), Text: make([]byte, maxWaitingBytes)}))
 	assert.Equal(t, "drop 3 long", l.play(""))
 }
 

@@ -13,7 +13,7 @@ func TestOnlyTheRecentWritesOfASilentPeerAreRelayed(t *testing.T) {
 		now  time.Duration
 		want []string
 	}{
-		"it is heard":       {Peer{Link: 1, Heard: true}, Patience, nil},
+		"it is heard":       {Peer{Link: 1, Heard: true}, WaitTimeout, nil},
 		"it has died":       {Peer{}, keptTime, []string{"relayed:last"}},
 		"it was idle first": {Peer{}, 2 * keptTime, nil},
 	} {

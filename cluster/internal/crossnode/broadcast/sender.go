@@ -13,11 +13,11 @@ const (
 
 	// WaitTimeout is the longest wait for receipts. A node that takes longer is marked late. It still gets all
 	// messages, but nobody waits for it until it answers within half this time or catches up.
-	Patience = time.Second
+	WaitTimeout = time.Second
 
 	// holdTime is the wait that the holding flag promises. It is shorter than WaitTimeout, because the first wait to
 	// time out also ends the later ones.
-	holdTime = Patience / 2
+	holdTime = WaitTimeout / 2
 
 	// These limits bound the messages that a sender keeps for resending. A node that is missing an older message
 	// disconnects its subscribers, unless a log has delivered it.
@@ -140,7 +140,7 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 // Await calls done once all responsive peers have every message sent so far, or after WaitTimeout. done may be called
 // synchronously.
 func (h *Hub) Await(now time.Duration, done func(subscribers int)) {
-	h.waits = append(h.waits, wait{number: h.last, until: now + Patience, done: done})
+	h.waits = append(h.waits, wait{number: h.last, until: now + WaitTimeout, done: done})
 	h.endWaits()
 }
 
@@ -246,7 +246,7 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 		r.answered, r.last = f.time, f.count
 	}
 	r.trip.note(f.time, now)
-	r.late = r.late && r.number < h.last && now-f.time > Patience/2
+	r.late = r.late && r.number < h.last && now-f.time > WaitTimeout/2
 	if f.flags&lacking != 0 && f.time > r.repeated {
 		r.repeated = now
 		if r.number < h.forgotten() { // under load, every probe is stale by the time its receipt arrives

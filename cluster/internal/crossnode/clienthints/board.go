@@ -28,17 +28,17 @@ type Ticket int64
 
 const (
 	// YieldTimeout is how long a client yields to any one client on another node. See Board.Distrust.
-	Patience = 300 * time.Millisecond
+	YieldTimeout = 300 * time.Millisecond
 
 	distrustTime = 2 * time.Second
 	silentTime   = time.Second // a node's tickets are dropped after this much silence
 	askAgainTime = time.Second // minimum interval between requests for all of a node's tickets
 
-	sharedRest = time.Millisecond // see Board.FlushInterval
-	loneRest   = 10 * time.Millisecond
+	sharedFlushInterval = time.Millisecond // see Board.FlushInterval
+	loneFlushInterval   = 10 * time.Millisecond
 
 	// maxPlaces limits the (client, key) pairs that a node announces. Other nodes don't yield to unannounced clients.
-	mostPlaces = 16 << 10
+	maxPlaces  = 16 << 10
 	placeBytes = 8 + 8
 )
 
@@ -85,7 +85,7 @@ func (b *Board) Draw(unixMicros int64) Ticket {
 // Join records that a local client is waiting in a queue. The next Flush announces it.
 func (b *Board) Join(q Queue, t Ticket) {
 	p := place{q, t}
-	if len(b.own) < mostPlaces && !b.own[p] {
+	if len(b.own) < maxPlaces && !b.own[p] {
 		b.own[p] = true
 		b.changes = p.appendTo(b.changes)
 	}
@@ -119,11 +119,11 @@ func (b *Board) Flush() {
 
 // FlushInterval returns the minimum time between calls to Flush, which lets busy workers share a frame. It is longer
 // while no other node has blocked clients that could yield, so HandleFrame may shorten it.
-func (b *Board) Rest() time.Duration {
+func (b *Board) FlushInterval() time.Duration {
 	if len(b.others) == 0 {
-		return loneRest
+		return loneFlushInterval
 	}
-	return sharedRest
+	return sharedFlushInterval
 }
 
 // all returns a frame with all local tickets. It may include unflushed changes, because changes are idempotent.
@@ -148,7 +148,7 @@ func (b *Board) Tick(now time.Duration) {
 func (b *Board) Idle() bool { return len(b.own) == 0 && len(b.others) == 0 }
 
 // HandleFrame handles a frame from another node. It ignores frames that are not meant for a Board.
-func (b *Board) Hear(from NodeID, frame []byte, now time.Duration) {
+func (b *Board) HandleFrame(from NodeID, frame []byte, now time.Duration) {
 	k, number, body := parse(frame)
 	if k == missedFrame {
 		b.links.Send(from, b.all())

@@ -42,10 +42,10 @@ func (b *boards) tick(now time.Duration) int {
 	b.far.Tick(now)
 	for len(b.back.frames) > 0 {
 		for _, frame := range b.back.take() {
-			b.near.Hear(peer, frame, now)
+			b.near.HandleFrame(peer, frame, now)
 		}
 		for _, frame := range b.out.take() {
-			b.far.Hear(peer, frame, now)
+			b.far.HandleFrame(peer, frame, now)
 		}
 	}
 	clients, _ := b.near.Ahead(1, math.MaxInt64)
@@ -85,10 +85,10 @@ func TestDistrustEndsAndSilentNodesAreForgotten(t *testing.T) {
 
 func TestANodeAnnouncesALimitedNumberOfTickets(t *testing.T) {
 	b := newBoards()
-	for range mostPlaces + 1 {
+	for range maxPlaces + 1 {
 		b.far.Join(1, b.far.Draw(0))
 	}
-	assert.Equal(t, mostPlaces, b.tick(0))
+	assert.Equal(t, maxPlaces, b.tick(0))
 }
 
 func TestListsOfReadsFollowTheSpeedOfTheLink(t *testing.T) {
@@ -97,17 +97,17 @@ func TestListsOfReadsFollowTheSpeedOfTheLink(t *testing.T) {
 	lastOf := func(lists int, trip time.Duration) (bytes int) {
 		for range lists {
 			now += Period
-			sender.Send(map[NodeID][]byte{peer: make([]byte, MostReadBytes)}, now)
-			bytes = len(receiver.Hear(peer, out.take()[0], 0))
-			sender.Hear(peer, back.take()[0], now+trip)
+			sender.Send(map[NodeID][]byte{peer: make([]byte, MaxReadBytes)}, now)
+			bytes = len(receiver.HandleFrame(peer, out.take()[0], 0))
+			sender.HandleFrame(peer, back.take()[0], now+trip)
 		}
 		return bytes
 	}
-	assert.Equal(t, MostReadBytes, lastOf(10, 60*time.Millisecond), "distance alone cuts nothing")
-	assert.Equal(t, leastReadBytes, lastOf(5, 90*time.Millisecond))
-	assert.Equal(t, MostReadBytes, lastOf(10, 60*time.Millisecond))
-	now += receiptTerm
-	assert.Equal(t, leastReadBytes, lastOf(1, 0))
+	assert.Equal(t, MaxReadBytes, lastOf(10, 60*time.Millisecond), "distance alone cuts nothing")
+	assert.Equal(t, minReadBytes, lastOf(5, 90*time.Millisecond))
+	assert.Equal(t, MaxReadBytes, lastOf(10, 60*time.Millisecond))
+	now += receiptTimeout
+	assert.Equal(t, minReadBytes, lastOf(1, 0))
 }
 
 func FuzzFrames(f *testing.F) {
@@ -115,8 +115,8 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		board, reads := NewBoard(new(wire), 0), NewReads(new(wire))
 		for _, frame := range [][]byte{first, second} {
-			board.Hear(peer, frame, 0)
-			reads.Hear(peer, frame, 0)
+			board.HandleFrame(peer, frame, 0)
+			reads.HandleFrame(peer, frame, 0)
 		}
 		clients, _ := board.Ahead(1, math.MaxInt64)
 		assert.LessOrEqual(t, clients*placeBytes, len(first)+len(second))

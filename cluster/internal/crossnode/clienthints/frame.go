@@ -49,7 +49,7 @@ func parse(frame []byte) (k kind, number uint64, body []byte) {
 }
 
 // IsForReads reports whether a frame is for Reads. All other frames are for a Recall or a Board.
-func OfReads(frame []byte) bool {
+func IsForReads(frame []byte) bool {
 	k, _, _ := parse(frame)
 	return k == readsFrame || k == receiptFrame
 }

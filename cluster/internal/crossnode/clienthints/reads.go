@@ -9,11 +9,11 @@ import (
 const (
 	// MaxReadBytes limits the list of reads for one Period, to about 3,000 keys of 20 bytes. Further reads are not
 	// reported to other nodes.
-	MostReadBytes = 64 << 10
+	MaxReadBytes = 64 << 10
 
-	leastReadBytes = 8 << 10               // the size limit never drops below this, however slow the link
-	mostDelay      = 25 * time.Millisecond // a round trip this much slower than the fastest halves the limit
-	receiptTerm    = time.Second           // after this long without a receipt, the limit is minReadBytes
+	minReadBytes   = 8 << 10               // the size limit never drops below this, however slow the link
+	maxDelay       = 25 * time.Millisecond // a round trip this much slower than the fastest halves the limit
+	receiptTimeout = time.Second           // after this long without a receipt, the limit is minReadBytes
 )
 
 // Reads exchanges lists of recently read keys. The lists share a connection with the log, so they are truncated when
@@ -42,15 +42,15 @@ func (r *Reads) Send(lists map[NodeID][]byte, now time.Duration) {
 		if len(list) == 0 {
 			continue
 		}
-		if now-p.heard > receiptTerm {
+		if now-p.heard > receiptTimeout {
 			p.bytes = 0
 		}
-		r.links.Send(id, newFrame(readsFrame, uint64(now), list[:min(len(list), max(p.bytes, leastReadBytes))]))
+		r.links.Send(id, newFrame(readsFrame, uint64(now), list[:min(len(list), max(p.bytes, minReadBytes))]))
 	}
 }
 
 // HandleFrame handles a frame from another node, and returns its list of reads if it has one.
-func (r *Reads) Hear(from NodeID, frame []byte, now time.Duration) (list []byte) {
+func (r *Reads) HandleFrame(from NodeID, frame []byte, now time.Duration) (list []byte) {
 	k, sent, body := parse(frame)
 	switch trip := now - time.Duration(sent); {
 	case k == readsFrame:
@@ -59,13 +59,13 @@ func (r *Reads) Hear(from NodeID, frame []byte, now time.Duration) (list []byte)
 	case k == receiptFrame && trip >= 0:
 		p, known := r.paces[from]
 		if !known {
-			p = pace{bytes: leastReadBytes, quickest: trip}
+			p = pace{bytes: minReadBytes, quickest: trip}
 		}
 		p.quickest, p.heard = min(p.quickest, trip), now
-		if trip > p.quickest+mostDelay {
-			p.bytes = max(p.bytes/2, leastReadBytes)
+		if trip > p.quickest+maxDelay {
+			p.bytes = max(p.bytes/2, minReadBytes)
 		} else {
-			p.bytes = min(p.bytes+leastReadBytes, MostReadBytes)
+			p.bytes = min(p.bytes+minReadBytes, MaxReadBytes)
 		}
 		r.paces[from] = p
 	}

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	answerTerm   = 2 * time.Second // after this long without an answer, a Recall restarts with the next node
-	mostSilences = 10              // after this many timeouts it gives up, keeping what it has fetched
+	answerTimeout = 2 * time.Second // after this long without an answer, a Recall restarts with the next node
+	maxTimeouts   = 10              // after this many timeouts it gives up, keeping what it has fetched
 
 	recallBytes = 2 * 8 // size of the fields between a frame's header and its list
 )
@@ -26,7 +26,7 @@ type Recall struct {
 	askedAt  time.Duration // when that request was made
 	index    uint64        // the replica must apply this first, or older writes would overwrite the uses
 	refusals int
-	silences int
+	timeouts int
 }
 
 // Ended reports whether the recall is over, so that Ask need not be called again.
@@ -38,23 +38,23 @@ func (r *Recall) Ask(links Links, shard, slot int, applied uint64, now time.Dura
 	if !r.begun {
 		r.begun, r.since = true, now
 	}
-	if r.ended || applied < r.index || r.asking && now-r.askedAt < answerTerm {
+	if r.ended || applied < r.index || r.asking && now-r.askedAt < answerTimeout {
 		return false
 	}
 	if r.asking {
-		r.silences++
+		r.timeouts++
 		r.cursor = 0
 	}
 	r.asking, r.askedAt = true, now
 	if r.cursor == 0 { // a cursor is valid only on the node that issued it
 		holders := links.Holders(slot)
-		if r.silences == mostSilences || r.refusals >= max(1, len(holders)) {
+		if r.timeouts == maxTimeouts || r.refusals >= max(1, len(holders)) {
 			r.end(now)
 		}
 		if r.ended || len(holders) == 0 {
 			return false
 		}
-		r.peer = holders[(shard+r.refusals+r.silences)%len(holders)]
+		r.peer = holders[(shard+r.refusals+r.timeouts)%len(holders)]
 	}
 	links.Send(r.peer, recallFrame(askUsesFrame, shard, r.cursor, uint64(now-r.since)))
 	return true
@@ -67,7 +67,7 @@ type UseLister func(dst []byte, cursor uint64) (list []byte, next uint64)
 
 // HandleFrame handles a frame that RecallShard has assigned to this shard. It answers a request, or returns the list
 // contained in an answer.
-func (r *Recall) Hear(links Links, from NodeID, frame []byte, applied uint64, now time.Duration,
+func (r *Recall) HandleFrame(links Links, from NodeID, frame []byte, applied uint64, now time.Duration,
 	uses UseLister) []byte {
 	k, shard, body := parse(frame)
 	cursor, number, list := binary.LittleEndian.Uint64(body), binary.LittleEndian.Uint64(body[8:]), body[recallBytes:]
@@ -106,7 +106,7 @@ func recallFrame(k kind, shard int, cursor, number uint64) []byte {
 }
 
 // RecallShard reports whether a frame is for a Recall, and if so, for which shard.
-func OfRecall(frame []byte) (shard int, ok bool) {
+func RecallShard(frame []byte) (shard int, ok bool) {
 	k, number, body := parse(frame)
 	return int(number), (k == askUsesFrame || k == usesFrame) && len(body) >= recallBytes
 }

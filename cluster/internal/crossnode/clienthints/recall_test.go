@@ -38,8 +38,8 @@ func TestARecallTakesAllListsOfAReplicaThatKnowsMore(t *testing.T) {
 				continue
 			}
 			peer := links.to
-			tt.peers[peer[0]].Hear(links, NodeID{2}, links.frame, index, now, letters)
-			got += string(r.Hear(links, peer, links.frame, applied, now, nil))
+			tt.peers[peer[0]].HandleFrame(links, NodeID{2}, links.frame, index, now, letters)
+			got += string(r.HandleFrame(links, peer, links.frame, applied, now, nil))
 			assert.True(t, got == "" || applied >= index, "%s: a list at entry %d", name, applied)
 		}
 		assert.Equal(t, tt.want, got, name)

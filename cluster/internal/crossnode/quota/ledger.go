@@ -122,10 +122,10 @@ func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 }
 
 // WithReserves raises the credit toward limit, as far as every node has that much memory free below its maxmemory.
-func (r Room) WithReserves(grants []Grant, grown, most int64) Room {
+func (r Room) WithReserves(grants []Grant, grown, limit int64) Room {
 	for _, g := range grants {
-		most = min(most, g.Free-grown)
+		limit = min(limit, g.Free-grown)
 	}
-	r.Credit = max(r.Credit, most)
+	r.Credit = max(r.Credit, limit)
 	return r
 }

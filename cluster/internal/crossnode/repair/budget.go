@@ -8,7 +8,7 @@ const (
 	rest = 100
 
 	// maxSaved limits the unused time that later work may spend. It lets a small shard finish without pausing.
-	mostSaved = 100 * time.Millisecond
+	maxSaved = 100 * time.Millisecond
 
 	// handOver is the cost of passing a slice from one actor to another and back.
 	handOver = 50 * time.Microsecond
@@ -27,7 +27,7 @@ type Budget struct {
 // Spend charges a slice of work that has just ended, given its duration and the size of its items.
 func (b *Budget) Spend(now, took time.Duration, bytes int) {
 	work := handOver + min(took, slowestSlice+time.Duration(bytes)*slowestByte)
-	b.paidAt = max(b.paidAt, now-mostSaved) + rest*work
+	b.paidAt = max(b.paidAt, now-maxSaved) + rest*work
 }
 
 // Paid reports whether enough time has passed to pay for all slices so far.

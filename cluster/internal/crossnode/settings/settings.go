@@ -50,7 +50,7 @@ const nodePrefix = "node "
 
 // maxTexts is the number of records above which the records of former members are deleted. They aren't deleted
 // immediately, because an in-memory node is not a member while it restarts.
-const mostTexts = 64
+const maxTexts = 64
 
 // Node is one node's view of the shared settings.
 type Node struct {
@@ -107,7 +107,7 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	}
 	for _, name := range n.stored.names() {
 		node, isNode := strings.CutPrefix(name, nodePrefix)
-		if len(n.stored) > mostTexts && isNode && node != self && !slices.Contains(members, node) {
+		if len(n.stored) > maxTexts && isNode && node != self && !slices.Contains(members, node) {
 			changes = append(changes, topology.TextChange{Text: topology.Text{Name: name}, Delete: true})
 		}
 	}
