@@ -15,37 +15,38 @@ import (
 	"duva/config"
 )
 
-// A subscriber gets each message, or loses its connection. This file connects the channels of a member with those of
-// the other nodes (see package broadcast), and disconnects the subscribers that have missed a message.
+// A subscriber either receives every message or is disconnected. This file connects a member's channels to those of the
+// other nodes (see package broadcast), and disconnects subscribers that have missed a message.
 
-// broadcaster carries published messages to the subscribers of other nodes. Messages bypass the logs, so a broken
-// connection between two nodes would lose some without notice. A broadcast.Hub numbers and repeats them. The
-// broadcaster drives the Hub of a member and its broadcast.Merger, and implements their ports. The node actor owns it.
+// broadcaster delivers published messages to the subscribers on other nodes. Messages bypass the logs, so a broken
+// connection between two nodes could silently lose some. A broadcast.Hub prevents that by numbering and retransmitting
+// them. The broadcaster drives a member's Hub and broadcast.Merger, and implements their ports. It is owned by the node
+// actor.
 type broadcaster struct {
 	actor    *nodeActor
 	hub      *broadcast.Hub
 	merger   *broadcast.Merger
 	audience broadcast.Audience
 	followed []broadcast.Cause // see broadcast.Hub.Follow
-	ticking  bool              // a broadcastTick is on its way
-	began    time.Duration     // the age of the process at the last Reset of the Merger
+	ticking  bool              // a broadcastTick is scheduled
+	began    time.Duration     // process uptime at the Merger's last Reset
 
-	// Any goroutine may read the following: see Client.withPast.
+	// Any goroutine may read the remaining fields; see Client.withPast.
 	stream uint64
 	sent   broadcast.Tail
-	sentMu sync.Mutex // the node actor reads sent without it
+	sentMu sync.Mutex // guards sent, except for reads by the node actor
 	past   atomic.Pointer[broadcast.Past]
 }
 
 type (
-	// broadcastFrame is a frame of another node's Hub.
+	// broadcastFrame is a frame from another node's Hub.
 	broadcastFrame struct {
 		from broadcast.NodeID
 		body []byte
 	}
 	audienceChanged broadcast.Audience
 	broadcastTick   struct{}
-	snapshotLoaded  broadcast.Place // has the last message of a replica's snapshot
+	snapshotLoaded  broadcast.Place // the place of the last message in a replica's snapshot
 	broadcastFlush  struct{ done func() }
 	broadcastFollow struct {
 		causes []broadcast.Cause
@@ -56,7 +57,7 @@ type (
 		done func(ok bool)
 	}
 
-	// missed reports that messages or keyspace events will never reach this node's subscribers.
+	// missed reports that some messages or keyspace events will never reach this node's subscribers.
 	missed struct {
 		why        string
 		onlyEvents bool
@@ -73,20 +74,20 @@ func (broadcastHandover) toNode() {}
 func (snapshotLoaded) toNode()    {}
 func (missed) toNode()            {}
 
-// SetAudience replaces the receivers of a member's messages. The calls must follow each other.
+// SetAudience replaces the set of nodes that receive this member's messages. It must not be called concurrently.
 func (n *Node) SetAudience(a broadcast.Audience) { n.pubsubQueue.put(audienceChanged(a)) }
 
-// HearBroadcast passes on a frame that another node has given to Ports.Broadcast. The node keeps the frame. Any
-// goroutine may call HearBroadcast.
+// HearBroadcast delivers a frame that another node sent through Ports.Broadcast. It takes ownership of frame, and is
+// safe for concurrent use.
 func (n *Node) HearBroadcast(from [20]byte, frame []byte) {
 	n.pubsubQueue.offer(broadcastFrame{from, frame}, len(frame))
 }
 
-// FlushMessages calls done when the other nodes have all messages that were published here. It waits for a second at
-// most, and not for silent nodes.
+// FlushMessages calls done once the other nodes have received all messages published on this node. It waits for at most
+// a second, and does not wait for unresponsive nodes.
 func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{done}) }
 
-// start prepares the broadcaster of a node actor.
+// start initializes the node actor's broadcaster.
 func (b *broadcaster) start(a *nodeActor) {
 	b.actor, b.merger = a, broadcast.NewMerger(b)
 	if a.node.ports.Broadcast != nil {
@@ -96,14 +97,15 @@ func (b *broadcaster) start(a *nodeActor) {
 	}
 }
 
-// numbers reports whether messages pass the Hub. While a member has an older release, they travel without numbers.
+// usesHub reports whether messages go through the Hub. While any member runs an older release, they are sent without
+// sequence numbers instead.
 func (b *broadcaster) numbers() bool { return b.hub != nil && !b.audience.Older }
 
-// publish passes a message to the subscribers of all nodes, and returns the number of those here. done may be nil.
-// Otherwise it gets the number at all nodes: see broadcast.Hub.Publish.
+// publish sends a message to the subscribers on all nodes, and returns the number of local subscribers. If done is not
+// nil, it receives the total across all nodes (see broadcast.Hub.Publish).
 func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
 	m.Stream, m.Number = b.stream, b.sent.Last+1
-	if m.Causes = b.followed; len(m.Causes) > 0 { // they may not have passed here yet
+	if m.Causes = b.followed; len(m.Causes) > 0 { // these causes may not have been delivered here yet
 		m.Sent = b.actor.node.sys.Elapsed()
 	}
 	here = b.Deliver(m)
@@ -111,7 +113,7 @@ func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (
 		b.send(m, nil)
 		return here
 	}
-	counted := here // the closure would move a result to the heap for each message
+	counted := here // capturing the named result would move it to the heap for every message
 	b.send(m, func(others int) { done(counted + others) })
 	return here
 }
@@ -138,7 +140,7 @@ func (b *broadcaster) send(m broadcast.Message, done func(subscribers int)) {
 	}
 }
 
-// spreadsShards reports whether other nodes may have subscribers of this node's shard channels.
+// spreadsShards reports whether other nodes may have subscribers to this node's shard channels.
 func (b *broadcaster) spreadsShards() bool {
 	n := b.actor.node
 	return n.beganReplicated() || n.shared.Spreads(n.shared.Routes())
@@ -190,7 +192,7 @@ func (b *broadcaster) Send(to broadcast.NodeID, frame []byte) {
 	b.actor.node.ports.Broadcast(to, frame)
 }
 
-// Deliver implements broadcast.Ports. It also takes the messages of this node.
+// Deliver implements broadcast.Ports. It is also used for this node's own messages.
 func (b *broadcaster) Deliver(m broadcast.Message) int {
 	if b.hub == nil {
 		return b.Push(m)
@@ -217,7 +219,8 @@ func (b *broadcaster) Ask() time.Duration { return b.hub.Ask(b.actor.node.sys.El
 // Drained implements broadcast.Subscribers.
 func (b *broadcaster) Drained(asked time.Duration) bool { return b.hub.Drained(asked) }
 
-// Lives implements broadcast.Subscribers. A node that is joining does not know all members yet.
+// Lives implements broadcast.Subscribers. A joining node does not know all members yet, so it treats every stream as
+// alive.
 func (b *broadcaster) Lives(stream uint64) bool {
 	joining := !b.audience.Member && !b.audience.Removed
 	return joining || b.hub.Lives(stream)
@@ -235,8 +238,8 @@ func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p)
 // Coming implements broadcast.Ports.
 func (b *broadcaster) Coming(p broadcast.Place) bool { return b.merger.Coming(p) }
 
-// Replicates implements broadcast.Subscribers. Older nodes do not name their causes for as long as the wait for a
-// replica may last.
+// Replicates implements broadcast.Subscribers. It returns false below level.Pasts, because older nodes stop listing a
+// message's causes sooner than a wait for a replica may end.
 func (b *broadcaster) Replicates(shard uint32) bool {
 	routes := b.actor.node.shared.Routes()
 	if routes == nil || routes.Level < level.Pasts || int(shard) >= len(routes.Shards) {
@@ -246,7 +249,8 @@ func (b *broadcaster) Replicates(shard uint32) bool {
 	return routes.Shards[shard].Held || log != nil && log.used.Load()
 }
 
-// skipMessages reports that a replica has loaded a snapshot, so that nothing waits for the messages of its entries.
+// skipMessages records that a replica has loaded a snapshot, so that nothing waits for the messages of the entries that
+// it covers.
 func (n *Node) skipMessages(last broadcast.Place) {
 	if last != (broadcast.Place{}) {
 		n.pubsubQueue.put(snapshotLoaded(last))
@@ -256,8 +260,8 @@ func (n *Node) skipMessages(last broadcast.Place) {
 // Now implements broadcast.Subscribers.
 func (b *broadcaster) Now() int64 { return b.actor.node.now() }
 
-// Began implements broadcast.Subscribers. It corrects a wrong clock fully, unlike the time of commands, because it is
-// compared with the times of other nodes.
+// Began implements broadcast.Subscribers. The result is compared with other nodes' times, so it applies the full clock
+// correction, unlike the time used for commands.
 func (b *broadcaster) Began() int64 {
 	n := b.actor.node
 	now, elapsed := n.sys.Clocks()
@@ -276,7 +280,7 @@ func (b *broadcaster) Alone() bool {
 	return b.None() && !slices.ContainsFunc(b.audience.Peers, linked)
 }
 
-// applied takes the message of an event that this node's replica has noted.
+// applied handles the message for an event that this node's replica has applied.
 func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 	if b.hub == nil {
 		return
@@ -290,7 +294,7 @@ func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 
 // Relayed implements broadcast.Ports.
 func (b *broadcaster) Relayed(m broadcast.Message) {
-	if !b.ReadLocally(m.Place.Shard) { // otherwise subscribers might not find the write yet
+	if !b.ReadLocally(m.Place.Shard) { // otherwise subscribers might not see the write yet
 		b.expect(m, string(m.Text))
 	}
 }
@@ -309,7 +313,7 @@ func (b *broadcaster) PushLogged(m broadcast.Message) {
 		}
 	}
 	b.Push(m)
-	// The leader may have died, so each replica relays the message, unless it is far behind.
+	// The leader may have died, so every replica relays the message, unless it is far behind.
 	route := b.route(m.Place.Shard)
 	current := route.Held && b.Now()-m.Place.Time < broadcast.WaitTimeout.Milliseconds()
 	if route.Led || current {
@@ -351,7 +355,7 @@ func (b *broadcaster) ReadLocally(shard uint32) bool {
 	return b.actor.node.Config().Reads == config.ReadsLocal && b.route(shard).Held
 }
 
-// route returns the route of a shard, or the zero value if this node does not know the shard.
+// route returns a shard's route, or the zero value if this node does not know the shard.
 func (b *broadcaster) route(shard uint32) session.Route {
 	if routes := b.actor.node.shared.Routes(); routes != nil && int(shard) < len(routes.Shards) {
 		return routes.Shards[shard]
@@ -372,8 +376,8 @@ func (b *broadcaster) Missed(last []broadcast.Place) {
 	b.miss(missed{why: "this node was not connected to the node at which they were published", last: last})
 }
 
-// dropSubscribers disconnects the clients that may have missed a message. Libraries then subscribe again, and know
-// that they cannot trust what they have derived from earlier messages.
+// dropSubscribers disconnects the clients that may have missed a message. Client libraries then resubscribe, and know
+// that they cannot trust any state derived from earlier messages.
 func (a *nodeActor) dropSubscribers(m missed) {
 	for kind := range channelKinds {
 		for _, ch := range a.channels.of[kind].list {
@@ -384,7 +388,7 @@ func (a *nodeActor) dropSubscribers(m missed) {
 	}
 }
 
-// disconnect disconnects the subscribers of a channel or pattern, which have missed a message.
+// disconnect disconnects all subscribers of a channel or pattern because they have missed a message.
 func (ch *channel) disconnect(why string) {
 	for _, s := range ch.subscribers {
 		s.disconnect(why)
@@ -409,8 +413,8 @@ func carriesEvents(kind channelKind, name string) bool {
 	return false
 }
 
-// missEvents reports that a replica skips entries. Each node of a replicated cluster publishes the keyspace events of
-// its own replica.
+// missEvents records that the local replica is skipping entries. In a replicated cluster, each node publishes the
+// keyspace events of its own replica, so its subscribers miss those events.
 func (n *Node) missEvents() {
 	cfg := n.Config()
 	if n.Replicated() && (cfg.Events != 0 || cfg.MoreEvents != 0) {

@@ -10,16 +10,17 @@ import (
 	"duva/cluster/session"
 )
 
-// This file keeps messages in order with the commands around them: those of transactions and scripts, those of commands
-// that another node runs, and those that arrive while a transaction subscribes.
+// This file keeps Pub/Sub messages ordered relative to the commands around them. It covers messages from transactions
+// and scripts, messages from forwarded commands, and messages that arrive while a transaction is subscribing. A
+// message's "past" is its causal dependencies: the messages that must be delivered before it.
 
-// publishEffect sends the message of a script or a transaction to the subscribers of all nodes, unless another node
-// does. It drops one for a reserved channel: an error inside the script would change the effect of entries that are in
-// a log already.
+// publishEffect sends a message from a script or transaction to the subscribers on all nodes, unless another node is
+// responsible for that. A message to a reserved channel is silently dropped, because raising an error inside the script
+// would change the effect of entries that are already in a log.
 func (a *nodeActor) publishEffect(m broadcast.Message, e *cache.Event) {
 	b := &a.broadcaster
 	if m.Place != (broadcast.Place{}) {
-		b.applied(m, e) // first, because with reads local this node's own message would wait for it
+		b.applied(m, e) // must come first: with reads local, this node's own message would wait for it
 	}
 	if !sendsMessage(e) || a.node.reserves(m) {
 		return
@@ -48,7 +49,7 @@ func (n *Node) countReceivers(c *cache.Call, e *cache.Event) int64 {
 	return int64(h.count(m))
 }
 
-// tail returns the end of this node's stream. Any goroutine may call it.
+// tail returns the end of this node's message stream. It is safe for concurrent use.
 func (b *broadcaster) tail() broadcast.Tail {
 	b.sentMu.Lock()
 	defer b.sentMu.Unlock()
@@ -60,7 +61,8 @@ func (b *broadcaster) appendPast(to []byte, shard int) []byte {
 	return b.tail().AppendPast(to, b.stream, uint32(shard), b.past.Load().Causes, b.actor.node.sys.Elapsed())
 }
 
-// entryPasts finds the pasts for the messages among some events. Those of one entry share theirs.
+// entryPasts looks up the causal dependencies of the messages in a list of events. Messages from the same log entry
+// share them.
 type entryPasts struct {
 	entry cache.Logged
 	past  []byte
@@ -73,22 +75,22 @@ func (p *entryPasts) of(n *Node, e *cache.Event) []byte {
 	return p.past
 }
 
-// omit takes an event without a place. If the proposer sends it in its stream, the past of the entry is incomplete for
-// the further messages.
+// omit handles an event that has no place in a log. If the proposer sends it in its stream, the entry's recorded
+// dependencies are incomplete for the messages that follow, so we drop them.
 func (p *entryPasts) omit(n *Node, e *cache.Event) {
 	if e.Message == cache.ShardMessage && n.nodeActor.broadcaster.spreadsShards() {
 		p.entry, p.past = e.Logged, nil
 	}
 }
 
-// setPast gives a message the past of its entry, unless its stream has been faster.
+// setPast attaches its entry's causal dependencies to m, unless the message has already arrived through its stream.
 func (b *broadcaster) setPast(m *broadcast.Message, at messagePlace) {
 	if at.past != nil && !b.merger.Passed(at.place) {
 		m.SetPast(at.past, b.actor.node.sys.Elapsed())
 	}
 }
 
-// withPast prepends this node's broadcast.Past to commands for another node, if they may publish.
+// withPast prepends this node's broadcast.Past to commands that are forwarded to another node, if they may publish.
 func (c *Client) withPast(commands []byte) []byte {
 	b, r := &c.node.nodeActor.broadcaster, c.work.round
 	if !r.Publishes() || b.hub == nil || r.Routes().Level < level.Messages {
@@ -101,8 +103,8 @@ func (c *Client) withPast(commands []byte) []byte {
 	return slices.Insert(commands, 0, session.AppendPast(nil, past.Append(nil, now))...)
 }
 
-// followPast reports whether a round has to wait until this node follows the messages of the node that has forwarded
-// it. Emit then calls endPrefetch.
+// followPast reports whether a forwarded round has to wait until this node has caught up with the messages of the
+// forwarding node. If so, Emit later calls endPrefetch.
 func (c *Client) followPast(w *work) bool {
 	if !c.sess.TakeNewPast() {
 		return false
@@ -119,8 +121,9 @@ func (c *Client) followPast(w *work) bool {
 
 const errNoTakeover = "its node has not confirmed in time that it keeps the order of messages"
 
-// awaitMessages reports whether the replies of the commands that have just run have to wait: for the numbers of
-// subscribers at other nodes, or until the node that has forwarded the commands follows their messages.
+// awaitMessages reports whether the replies to the commands that just ran must be delayed. They wait either for other
+// nodes' subscriber counts, or until the forwarding node has ordered its future messages after the ones that these
+// commands published.
 func (c *Client) awaitMessages(w *work) (waits bool) {
 	if !w.round.Publishes() || !c.node.Clustered() || w.sent {
 		return false
@@ -135,7 +138,8 @@ func (c *Client) awaitMessages(w *work) (waits bool) {
 		waits = true
 		c.join.Add(1)
 		c.node.pubsubQueue.put(broadcastHandover{broadcast.ParsePast(past, 0).Node, func(ok bool) {
-			if !ok { // the other node then disconnects the client, whose next message might overtake these
+			// The forwarding node then disconnects its client, whose next message might otherwise overtake these.
+			if !ok {
 				w.round.Withhold()
 				c.Disconnect(errNoTakeover)
 			}
@@ -145,15 +149,15 @@ func (c *Client) awaitMessages(w *work) (waits bool) {
 	return waits
 }
 
-// earlySubscriptions lets a transaction subscribe without a gap. The node runs SUBSCRIBE after the commands for keys,
-// and another client may answer these in between. So the subscriptions begin before the transaction, and hold their
-// messages back until it has ended. The node actor owns them.
+// earlySubscriptions lets a transaction subscribe without missing messages. The node runs SUBSCRIBE after the
+// transaction's key commands, and another client could react to those commands in between. The subscriptions therefore
+// start before the transaction, and buffer their messages until it ends. They are owned by the node actor.
 type earlySubscriptions struct {
 	client *Client
 	names  []channelName
-	subs   subscriptions // that no SUBSCRIBE has confirmed
+	subs   subscriptions // not confirmed by a SUBSCRIBE yet
 	held   []heldMessage
-	bytes  int // of held
+	bytes  int // total size of held
 }
 
 type channelName struct {
@@ -166,10 +170,11 @@ type heldMessage struct {
 	encoded []byte
 }
 
-// mostHeldBytes limits the messages of an earlySubscriptions. Beyond it the client is disconnected.
+// maxHeldBytes limits the messages buffered by an earlySubscriptions. Beyond it, the client is disconnected.
 const mostHeldBytes = 32 << 20
 
-// subscribeEarly reports whether a transaction has to wait for its early subscriptions. Emit then calls endPrefetch.
+// subscribeEarly reports whether a transaction has to wait for its early subscriptions to be set up. If so, Emit later
+// calls endPrefetch.
 func (c *Client) subscribeEarly(w *work) bool {
 	if !w.round.Subscribes() || w.early != nil || w.round.Together().First == nil {
 		return false
@@ -189,7 +194,7 @@ func (c *Client) subscribeEarly(w *work) bool {
 	return true
 }
 
-// earlyNames returns the channels and patterns whose subscriptions begin before a transaction.
+// earlyNames returns the channels and patterns to subscribe to before a transaction runs.
 func (c *Client) earlyNames(r *session.Round) (names []channelName) {
 	for _, s := range c.sess.EarlySubscriptions(r) {
 		kind := exactChannel
@@ -203,7 +208,7 @@ func (c *Client) earlyNames(r *session.Round) (names []channelName) {
 	return names
 }
 
-// subscription returns a subscription of the client, or nil.
+// subscription returns the client's subscription to n, or nil.
 func (c *Client) subscription(n channelName) *subscription {
 	if subs := c.public.subs.Load(); subs != nil {
 		return subs.of[n.kind][n.name]
@@ -211,7 +216,7 @@ func (c *Client) subscription(n channelName) *subscription {
 	return nil
 }
 
-// hold keeps a message for a channel or pattern.
+// hold buffers a message for a channel or pattern.
 func (e *earlySubscriptions) hold(to *channel, encoded []byte) {
 	if e.bytes += len(encoded); e.bytes > mostHeldBytes {
 		e.client.Disconnect("too many messages have arrived during the transaction in which it has subscribed")
@@ -220,7 +225,7 @@ func (e *earlySubscriptions) hold(to *channel, encoded []byte) {
 	e.held = append(e.held, heldMessage{to, encoded})
 }
 
-// confirm replaces an early subscription by the one that the client has just got. e may be nil.
+// confirm replaces an early subscription with the real one that the client has just made. e may be nil.
 func (e *earlySubscriptions) confirm(h *channels, kind channelKind, name string) {
 	if e != nil && e.subs.of[kind][name] != nil {
 		s := e.client.subscription(channelName{kind, name})
@@ -229,7 +234,8 @@ func (e *earlySubscriptions) confirm(h *channels, kind channelKind, name string)
 	}
 }
 
-// endEarlySubscriptions passes on the messages for the subscriptions that a transaction has made, and ends the others.
+// endEarlySubscriptions delivers the buffered messages for the subscriptions that the transaction actually made, and
+// cancels the other early subscriptions.
 func (w *work) endEarlySubscriptions() {
 	e, n := w.early, w.node
 	if e == nil {

@@ -19,21 +19,22 @@ import (
 	"duva/resp"
 )
 
-// Shape has the properties of a server or cluster on which the effect of its log depends.
+// Shape holds the properties of a server or cluster that affect how its log is applied.
 type Shape struct {
-	Shards     int // with which the cluster began; 0: the server is standalone, and its only shard is Whole
+	Shards     int // the cluster's initial shard count; 0 for a standalone server, whose only shard is Whole
 	Replicated bool
 	Databases  int
-	SpreadKeys string // the list that the cluster has fixed
+	SpreadKeys string // the cluster's permanent spread-keys list
 }
 
-// Offline rebuilds one shard from a snapshot and entries, with the code that a start uses. It is a node without
-// clients, peers and files, in which no key expires. Its methods wait for their results. After an error, call Close.
+// Offline rebuilds one shard from a snapshot and log entries, using the same code as a normal startup. It is a node
+// with no clients, peers or files, in which keys never expire. Its methods are synchronous. After an error, the caller
+// must call Close.
 type Offline struct {
 	node     *Node
 	shard    int
 	applying offlineWitness
-	panicked chan error // has room for the first panic
+	panicked chan error // buffers the first panic
 }
 
 // EntryError means that a log entry has caused a panic.
@@ -46,15 +47,15 @@ func (e *EntryError) Error() string {
 	return fmt.Sprintf("entry %d cannot be applied: %v", e.Index, e.err)
 }
 
-// NewOffline returns an empty shard, which is Whole or one of those with which the cluster began.
+// NewOffline returns an empty shard. shard must be Whole or one of the cluster's initial shards.
 func NewOffline(shape Shape, shard int) (*Offline, error) {
 	cfg, err := config.Load(nil, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Shards, cfg.Databases, cfg.MaxMemory, cfg.Save = max(shape.Shards, 1), shape.Databases, 0, nil
-	cfg.Compression = true     // the raw keys of a node that had it may exceed the machine
-	cfg.RDBCompression = false // it would prolong the outage
+	cfg.Compression = true     // uncompressed, the data of a node that used compression may not fit in RAM
+	cfg.RDBCompression = false // would prolong the outage
 	o := &Offline{shard: shard, panicked: make(chan error, 1)}
 	ports := Ports{Cores: 1, Disk: vfs.Discard, Witness: &o.applying}
 	switch {
@@ -85,7 +86,7 @@ func (o *Offline) notePanic(_ string, value any, _ []byte) {
 	}
 }
 
-// await calls f while it holds all shard actors, and waits until done has been called, or an actor has panicked.
+// await calls f with all shard actors held, and waits until done is called or an actor panics.
 func (o *Offline) await(f func(done func(error))) error {
 	ended := make(chan error, 1)
 	done := func(err error) { ended <- err }
@@ -98,19 +99,19 @@ func (o *Offline) await(f func(done func(error))) error {
 	}
 }
 
-// Install replaces the keys by those of a snapshot.
+// Install replaces the keys with those in a snapshot.
 func (o *Offline) Install(snapshot io.Reader) error {
 	return o.await(func(done func(error)) { o.node.InstallShard(o.shard, snapshot, done) })
 }
 
-// Apply applies entries. It returns the times of those that have run a flush.
+// Apply applies entries, and returns the timestamps of those that ran a flush.
 func (o *Offline) Apply(entries []Entry) (flushes []cache.Millis, err error) {
 	o.applying.flushes = nil
 	err = o.await(func(done func(error)) { o.node.Apply(o.shard, entries, func() { done(nil) }) })
 	return o.applying.flushes, err
 }
 
-// Descend splits the shard until it is the given descendant, and deletes the keys of other slots.
+// Descend splits the shard repeatedly until it reaches the descendant to, and deletes the keys in all other slots.
 func (o *Offline) Descend(to int) error {
 	if to == o.shard {
 		return nil
@@ -136,7 +137,8 @@ func (o *Offline) Descend(to int) error {
 	})
 }
 
-// Count returns the number of keys, and that of the writes which their origins lack, including refused ones.
+// Count returns the number of keys, and the number of writes that have not reached their origins, including rejected
+// ones.
 func (o *Offline) Count() (keys int64, unsent int, err error) {
 	err = o.await(func(done func(error)) {
 		stats := o.node.all.Stats()
@@ -147,7 +149,7 @@ func (o *Offline) Count() (keys int64, unsent int, err error) {
 	return keys, unsent, err
 }
 
-// Dump writes the keys as an RDB file: see Node.BackupShard.
+// Dump writes the keys as an RDB file. See Node.BackupShard.
 func (o *Offline) Dump(w io.Writer) error {
 	return o.await(func(done func(error)) {
 		o.node.BackupShard(o.shard, func(p CutPart, next func()) {
@@ -170,8 +172,8 @@ func (o *Offline) Close() { o.node.sys.Stop() }
 // offlineWitness is the Witness of an Offline.
 type offlineWitness struct {
 	node    *Node
-	open    atomic.Uint64  // the index of the open entry, or 0
-	flushes []cache.Millis // of the present Apply
+	open    atomic.Uint64  // the index of the entry being applied, or 0
+	flushes []cache.Millis // flushes seen by the current Apply
 }
 
 func (w *offlineWitness) Opens(_ int, e *Entry) bool {
@@ -186,7 +188,7 @@ func (w *offlineWitness) Closed(int) {
 	}
 }
 
-// closedJournal is the Journal of an Offline. It takes no entry.
+// closedJournal is the Journal of an Offline. It accepts no entries.
 type closedJournal struct{}
 
 func (closedJournal) Propose(int, uint64, []byte) bool { return false }
@@ -234,17 +236,17 @@ func (noPeers) Forward(_ int, _ int8, _ []byte, _ bool, reply func([]byte, bool,
 	return func(string) {}
 }
 
-// To go back to the state before a bad entry, --recover has to know which entry has caused a crash, or has deleted all
-// keys. The rest of this file tells that.
+// To roll back to the state before a bad entry, --recover has to know which entry caused a crash or deleted all keys.
+// The rest of this file provides that information.
 
-// Witness learns which entry each log of a node is applying. Logs call it at the same time.
+// Witness is told which entry each of a node's logs is applying. The logs call it concurrently.
 type Witness = commit.Witness
 
-// Witness returns that of the Ports.
+// Witness returns Ports.Witness.
 func (n *Node) Witness() Witness { return n.ports.Witness }
 
 // OutlineOf describes a log entry without its keys and values.
 func OutlineOf(data []byte) entry.Outline { return entry.OutlineOf(data) }
 
-// TakeFlush is cache.Space.TakeFlush for all shards.
+// TakeFlush calls cache.Space.TakeFlush for all shards.
 func (n *Node) TakeFlush() cache.Millis { return n.all.TakeFlush() }

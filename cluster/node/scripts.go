@@ -17,10 +17,10 @@ import (
 	"duva/resp"
 )
 
-// A script runs in the turn of a shard actor. This file has what it may learn about the rest of the node there, without the token of the
-// node actor.
+// A script runs on a shard actor, without the node actor's token. This file provides the information about the rest of
+// the node that a script can get from there.
 
-// serveScripts connects the scripts with the node.
+// serveScripts connects the script store to the node.
 func (n *Node) serveScripts() {
 	scripts := n.shared.Scripts
 	count := func(engine int, cmd *cache.Command, outcome script.Outcome) {
@@ -43,7 +43,7 @@ func (n *Node) serveScripts() {
 	}
 }
 
-// newEngine returns the engine of a shard actor, which reports to the findings: see script.NewEngine.
+// newEngine returns a shard actor's script engine (see script.NewEngine), which reports missed keys to the findings.
 func (n *Node) newEngine(bounded bool) *script.Engine {
 	engine := script.NewEngine(n.shared.Scripts, bounded)
 	engine.MissedKeys = func(failed bool) {
@@ -56,7 +56,7 @@ func (n *Node) newEngine(bounded bool) *script.Engine {
 	return engine
 }
 
-// setScripts puts the settings for scripts in force.
+// setScripts applies the settings that affect scripts.
 func (n *Node) setScripts(cfg *config.Config) {
 	settings := session.ScriptSettings{DebugLocal: cfg.DebugCommand != config.AllowedNo}
 	settings.DebugRemote = settings.DebugLocal && cfg.DebugCommand != config.AllowedLocal
@@ -71,7 +71,7 @@ func (n *Node) setScripts(cfg *config.Config) {
 	n.shared.SetScriptSettings(settings)
 }
 
-// answerScript runs a command of a script that describes the server. It reports false if the command needs an actor.
+// answerScript runs a server information command on behalf of a script. It returns false if the command needs an actor.
 func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 	call := &cache.Call{Cmd: n.shared.Table.Find(args), Args: args, Reply: out}
 	switch row := n.commands[call.Cmd]; {
@@ -87,7 +87,7 @@ func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 	return true
 }
 
-// scriptKinds translates the kinds of channels of package script.
+// scriptKinds maps package script's channel kinds to ours.
 var scriptKinds = [...]channelKind{script.PlainChannels: exactChannel, script.ChannelPatterns: patterns, script.ShardChannels: shardChannel}
 
 // Len implements script.Channels.
@@ -111,13 +111,13 @@ func (h *channels) Subscribers(kind script.ChannelKind, name []byte) int {
 	return h.of[scriptKinds[kind]].subscribers(name)
 }
 
-// keptList is the list of all channels between two changes of the subscriptions.
+// keptList caches the list of all channels until the subscriptions change.
 type keptList struct {
 	once sync.Once
 	list script.ChannelList
 }
 
-// KeptList lets the scripts that need all channels share one list.
+// KeptList lets all scripts that need every channel share one cached list.
 func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
 	h.shown.Lock()
 	if h.kept == nil {
@@ -129,15 +129,15 @@ func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
 	return kept.list
 }
 
-// A script cannot wait for other actors or nodes. So a round whose scripts call INFO, or count the subscribers of a
-// cluster that looks like one server, prefetches these facts before it begins. Package session calls them a briefing:
-// see session.Round.Briefing.
+// A script cannot wait for other actors or nodes. If a round's scripts call INFO, or count subscribers in a cluster
+// that looks like one server, the round therefore prefetches those facts before it starts. Package session calls them a
+// briefing (see session.Round.Briefing).
 
-// countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. From
-// level.Listeners on, the names of a script.ChannelQuery may follow.
+// countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. At level.Listeners
+// and above, it may be followed by the names in a script.ChannelQuery.
 const countedOption = "counted"
 
-// askChannels returns the command that asks another node for some channels.
+// askChannels returns the command that asks another node for the channels in q.
 func (n *Node) askChannels(q script.ChannelQuery) []byte {
 	command := []string{"PUBSUB", "CHANNELS", "*", countedOption}
 	if n.level() >= level.Listeners {
@@ -146,7 +146,7 @@ func (n *Node) askChannels(q script.ChannelQuery) []byte {
 	return resp.AppendCommandString(nil, command...)
 }
 
-// asksChannels returns the query of a call of PUBSUB CHANNELS, and reports whether the call is from askChannels.
+// asksChannels reports whether a PUBSUB CHANNELS call was built by askChannels, and if so returns its query.
 func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks bool) {
 	if len(call.Args) < 4 || !cache.Is(call.Args[3], countedOption) || !c.sess.Relays() {
 		return q, false
@@ -154,11 +154,11 @@ func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks boo
 	return script.ChannelQuery{All: len(call.Args) == 4, Names: sliceutil.Strings(call.Args[4:])}, true
 }
 
-// wholeRound stands for all batches of a round that has not begun.
+// wholeRound stands for all batches of a round that has not started yet.
 const wholeRound = -1
 
-// prefetchFacts begins to collect the facts for the scripts of a round, and reports whether they need any. Emit then
-// calls endPrefetch.
+// prefetchFacts starts collecting the facts that a round's scripts need, and reports whether there are any. If so, Emit
+// later calls endPrefetch.
 func (c *Client) prefetchFacts(w *work, batch int) bool {
 	want, channels := w.round.Briefing()
 	if want == nil && !channels {
@@ -173,7 +173,7 @@ func (c *Client) prefetchFacts(w *work, batch int) bool {
 	return true
 }
 
-// endPrefetch begins the round, or continues the batch, whose facts have arrived.
+// endPrefetch starts the round, or continues the batch, once its facts have arrived.
 func (c *Client) endPrefetch(w *work) {
 	w.prefetching = false
 	w.round.Defer(c.node.now())
@@ -185,7 +185,7 @@ func (c *Client) endPrefetch(w *work) {
 	c.post(w, w.prefetchFor)
 }
 
-// collectFacts calls then with some sections of INFO, and some channels of all nodes.
+// collectFacts calls then with the INFO sections in want, and with the channels from all nodes that match q.
 func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(script.InfoSections, script.ChannelList)) {
 	a := n.nodeActor
 	collect := func() {
@@ -204,7 +204,7 @@ func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(scri
 	collect()
 }
 
-// infoWords returns script.Store.InfoWords.
+// infoWords returns the value for script.Store.InfoWords.
 func infoWords() []string {
 	all := []string{"default", "all", "everything"}
 	for _, s := range sections {
@@ -213,7 +213,7 @@ func infoWords() []string {
 	return all
 }
 
-// infoSections returns the sections that some arguments of INFO in lower case select.
+// infoSections returns the INFO sections selected by want, which must be in lowercase.
 func (a *nodeActor) infoSections(want []string) (all script.InfoSections) {
 	if want == nil {
 		return ""
@@ -228,8 +228,8 @@ func (a *nodeActor) infoSections(want []string) (all script.InfoSections) {
 	return all
 }
 
-// allChannels adds the replies to askChannels to the channels of this node. Like PUBLISH and PUBSUB outside of scripts,
-// it leaves out the nodes that do not answer.
+// allChannels merges the replies to askChannels with this node's channels. Like PUBLISH and PUBSUB outside scripts, it
+// ignores nodes that do not answer.
 func (a *nodeActor) allChannels(q script.ChannelQuery, replies []peerReply) script.ChannelList {
 	var others []script.ChannelList
 	for _, r := range replies {
@@ -240,7 +240,7 @@ func (a *nodeActor) allChannels(q script.ChannelQuery, replies []peerReply) scri
 	return q.List(&a.channels).Plus(others)
 }
 
-// scriptSections are the sections of INFO in a script. They need no actor's token.
+// scriptSections are the INFO sections that a script can compute without any actor's token.
 var scriptSections = []section{
 	{name: "Server", write: infoServer},
 	{name: "Memory", write: infoMemoryLimit},
@@ -254,14 +254,15 @@ var scriptSections = []section{
 func (n *Node) infoForScript(call *cache.Call) {
 	w := &facts{process: n.ports.Process()}
 	text := string(n.nodeActor.writeSections(w, scriptSections, sliceutil.Strings(call.Args[1:])))
-	if text != "" || n.level() >= level.Briefings { // then a script has the other sections if it uses them
+	// At level.Briefings and above, any other sections that a script uses are prefetched.
+	if text != "" || n.level() >= level.Briefings {
 		call.Reply.Verbatim("txt", text)
 		return
 	}
 	call.Reply.Error("ERR INFO in a script has only the sections server, memory, replication, cpu, commandstats, errorstats and cluster")
 }
 
-// infoMemoryLimit writes the fields of the section Memory that shard actors publish.
+// infoMemoryLimit writes those fields of the Memory section that shard actors publish.
 func infoMemoryLimit(a *nodeActor, w *facts) {
 	cfg := a.node.Config()
 	w.add("used_memory", a.node.memory.total())
@@ -270,7 +271,8 @@ func infoMemoryLimit(a *nodeActor, w *facts) {
 	w.add("maxmemory_policy", cfg.MaxMemoryPolicy)
 }
 
-// infoRole writes the section Replication without the id of a server that stands alone, which the node actor owns.
+// infoRole writes the Replication section. It omits a standalone server's replication ID, which is owned by the node
+// actor.
 func infoRole(a *nodeActor, w *facts) {
 	if a.node.Clustered() {
 		w.fromCluster(a, "replication")

@@ -15,27 +15,28 @@ import (
 	"duva/resp"
 )
 
-// The node that a client asks scatters a search over the leaders of all shards, and merges their results in turns of its node actor:
+// The node that receives a search scatters it to the leaders of all shards, and merges their results on its node actor:
 //
 //	client --> node actor --+--> each shard actor: confirms its shards, then searches them in slices (shardScan)
-//	                        +--> FT._PART SEARCH to each other leader, which does the same and returns one partial result
+//	                        +--> FT._PART SEARCH to each other leader, which does the same and returns a partial result
 //
-// All of them work at the same time. Shards that have not answered are asked again, and after leaderWait the client gets an error. It
-// never gets the result of only some shards. If a shard splits before it has answered, its children are asked instead.
+// All shards are searched concurrently. Those that have not answered are asked again, and after leaderWait the client
+// gets an error. It never gets a result that covers only some shards. If a shard splits before answering, its children
+// are asked instead.
 
-// query is a round of a search on its way. It does not change until all shards have answered.
+// query is one in-flight round of a search. It must not change until all shards have answered.
 type query struct {
-	args        [][]byte          // of the command; they are valid until it has its reply
-	cmd         *cache.Command    // for which the user needs the keys
-	allows      func([]byte) bool // nil: the user may use all keys
-	permissions string            // from which another node computes allows; "": it is nil
+	args        [][]byte          // the command's arguments, valid until it has been answered
+	cmd         *cache.Command    // the command against which key permissions are checked
+	allows      func([]byte) bool // nil if the user may access all keys
+	permissions string            // lets another node compute allows; "" if allows is nil
 	strict      bool              // see readShard
 
 	index *indexset.Definition
 	round []byte // see cache.Query; empty below level.Ranking
 }
 
-// part returns the command with which another node searches some shards:
+// part returns the command that makes another node search the given shards:
 //
 //	FT._PART SEARCH digest name-of-cmd permissions "shard shard ..." FT.SEARCH index ...
 //	FT._PART ROUND round digest ...
@@ -48,13 +49,13 @@ func (q *query) part(shards []int) []byte {
 	if len(q.round) > 0 {
 		head = slices.Replace(head, 1, 2, []byte("round"), q.round)
 	}
-	head = append(head, q.args[0], []byte(q.index.Name())) // an alias may move meanwhile
+	head = append(head, q.args[0], []byte(q.index.Name())) // send the real name, because an alias may move
 	return resp.AppendCommand(nil, append(head, q.args[2:]...)...)
 }
 
 var errPart = errors.New("the part of a search cannot be read: the nodes run different versions")
 
-// parsePart decodes the arguments of query.part from the digest on.
+// parsePart decodes the arguments built by query.part, starting at the digest.
 func (x *indexes) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
 	if len(args) < 6 {
 		return nil, "", nil, errPart
@@ -75,7 +76,8 @@ func (x *indexes) parsePart(args [][]byte) (q *query, digest string, shards []in
 	return q, string(args[0]), shards, nil
 }
 
-// search begins the round for some shards. The index is nil if there is none.
+// search starts this round's search of some shards. It fails if q.index is nil, which means that the index does not
+// exist.
 func (q *query) search() (*cache.Search, error) {
 	if q.index == nil {
 		return nil, indexset.ErrUnknown
@@ -87,7 +89,7 @@ func (q *query) search() (*cache.Search, error) {
 	return s, nil
 }
 
-// searchForPeer runs the command of query.part. The reply is a partial result for all its shards, or an error.
+// searchForPeer runs a command built by query.part. The reply is one partial result for all of its shards, or an error.
 func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 	q, digest, shards, err := x.parsePart(args)
 	known := func() *indexset.Definition {
@@ -114,33 +116,33 @@ func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 		run(err)
 		return
 	}
-	x.refresh(run) // the other node may have learnt of the index first
+	x.refresh(run) // the other node may have learned of the index first
 }
 
-// scatterGather runs one round of a query on some shards, and passes their results to merge. A result that lacks a
-// shard would look complete to the client. So it asks again while a shard has no leader, and ends with an error if one
-// does not answer in time. It belongs to the node actor.
+// scatterGather runs one round of a query on a set of shards, and passes their results to merge. A result with a
+// missing shard would look complete to the client, so it retries while a shard has no leader, and fails if one does not
+// answer in time. It is owned by the node actor.
 type scatterGather struct {
 	node    *Node
 	query   *query
 	merge   func(partial []byte)
-	forPeer bool // another node has asked: it decides where to ask again
+	forPeer bool // another node sent the query, and is responsible for retries
 	done    func(error)
 
-	open    int           // answers that have yet to come
-	missing []int         // shards that have not given a result in this attempt
-	reason  error         // why one of them has not
-	refusal error         // of another node, which another attempt would not change
-	until   time.Duration // when the attempts end; 0: none has failed
+	open    int           // number of outstanding answers
+	missing []int         // shards that returned no result in this attempt
+	reason  error         // why one of those shards failed
+	refusal error         // a permanent error, which retrying would not fix
+	until   time.Duration // the deadline for retries; 0 until the first attempt ends
 }
 
-// ask begins an attempt.
+// ask starts an attempt.
 func (s *scatterGather) ask(shards []int) {
 	n, routes := s.node, s.node.shared.Routes()
 	byOwner, byPeer, lost := map[int][]int{}, map[string][]int{}, []int(nil)
 	for _, shard := range heirsIn(routes, shards...) {
 		switch owner := n.layout.Owner(shard); {
-		case routes != nil && !routes.Layout.Has(shard): // the node that asks has learnt of a split first
+		case routes != nil && !routes.Layout.Has(shard): // the asking node learned of a split before this one
 			lost = append(lost, shard)
 		case routes == nil || routes.Member && (routes.Shards[shard].Led || routes.Shards[shard].Held && n.Replicated()):
 			byOwner[owner] = append(byOwner[owner], shard)
@@ -160,7 +162,7 @@ func (s *scatterGather) ask(shards []int) {
 	s.answered(lost, nil, errNobody)
 }
 
-// answerFor returns a function that passes on the answer for some shards. Any goroutine may call it, once.
+// answerFor returns a callback that delivers the answer for shards. It must be called once, from any goroutine.
 func (s *scatterGather) answerFor(shards []int) func(partial []byte, err error) {
 	return func(partial []byte, err error) { s.node.holdNode(0, func() { s.answered(shards, partial, err) }) }
 }
@@ -185,7 +187,8 @@ func (s *scatterGather) askPeer(peer string, shards []int) {
 	})
 }
 
-// answered takes the answer for some shards. After the last one of an attempt, it ends the search or begins the next attempt.
+// answered handles the answer for shards. After an attempt's last answer, it either ends the search or starts another
+// attempt.
 func (s *scatterGather) answered(shards []int, partial []byte, err error) {
 	switch {
 	case len(shards) == 0:
@@ -200,7 +203,7 @@ func (s *scatterGather) answered(shards []int, partial []byte, err error) {
 		return
 	}
 	now := s.node.sys.Elapsed()
-	if s.until == 0 || s.node.pauses.now() == session.PauseAll { // a pause stops all reads
+	if s.until == 0 || s.node.pauses.now() == session.PauseAll { // a pause blocks all reads, so restart the timeout
 		s.until = now + s.node.leaderWait()
 	}
 	switch {
@@ -220,17 +223,18 @@ func (s *scatterGather) unanswered() error {
 	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v", s.missing[len(s.missing)-1], s.reason))
 }
 
-// shardScan searches some shards of one actor, one after another and in slices. It belongs to that actor.
+// shardScan searches some of an actor's shards, one after another and in slices. It is owned by that actor.
 //
-// In a cluster each shard is confirmed first. Confirming each slice would cost a round trip for every 0.2 ms of work.
+// In a cluster, each shard is confirmed once, up front. Confirming every slice would cost a round trip per 0.2 ms of
+// work.
 type shardScan struct {
 	actor  *shardActor
 	search *cache.Search
-	shards []readShard // that are not done
+	shards []readShard // the shards still to be searched
 	done   func(partial []byte, err error)
 }
 
-// scan runs a query on some of the actor's shards. Any goroutine may call it. done is called once, in a turn of an actor.
+// scan runs a query on some of the actor's shards. It is safe for concurrent use. done is called once, on an actor.
 func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err error)) {
 	s := &shardScan{actor: a, done: done}
 	for _, number := range shards {
@@ -253,7 +257,7 @@ func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err 
 func (s *shardScan) slice() {
 	a := s.actor
 	a.adoptIndexes()
-	defer a.publishUsage() // a search builds the parts of its index that are missing
+	defer a.publishUsage() // a search builds any missing parts of its index
 	for now := a.node.now(); len(s.shards) > 0; {
 		shard := s.shards[0]
 		if a.replaced(shard) {

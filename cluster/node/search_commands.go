@@ -17,19 +17,19 @@ import (
 	"duva/resp"
 )
 
-// The errors for a database other than 0. That of FT.CREATE begins like the one of Redis.
+// Errors for using a database other than 0. The one for FT.CREATE starts with the same words as in Redis.
 const (
 	errCreateElsewhere = "Cannot create index on db != 0: send SELECT 0"
 	errIndexElsewhere  = "ERR indexes cover only database 0: send SELECT 0"
 )
 
-// deletedAtOnce is the number of keys that FT.DROPINDEX DD finds with one search.
+// dropBatchSize is the number of keys that FT.DROPINDEX DD looks up per search.
 const deletedAtOnce = 10_000
 
-// replyFunc ends a command with an error, or else with the reply that write appends.
+// replyFunc completes a command with err, or with the reply that write appends if err is nil.
 type replyFunc func(err error, write func(*resp.Reply))
 
-// laterReply is Client.later for the commands of this file.
+// laterReply is like Client.later, for the search commands.
 func (c *Client) laterReply() replyFunc {
 	reply := c.later()
 	return func(err error, write func(*resp.Reply)) {
@@ -41,13 +41,13 @@ func (c *Client) laterReply() replyFunc {
 	}
 }
 
-// laterDone is laterReply for a command that replies OK.
+// laterDone is like laterReply, for a command that replies OK.
 func (c *Client) laterDone() func(error) {
 	reply := c.laterReply()
 	return func(err error) { reply(err, (*resp.Reply).OK) }
 }
 
-// inDatabaseZero returns a command that refuses other databases, and otherwise calls run.
+// inDatabaseZero wraps run so that it replies with refusal in any database other than 0.
 func inDatabaseZero(refusal string, run func(*nodeActor, *Client, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, c *Client, call *cache.Call) {
 		if call.DB != 0 {
@@ -58,10 +58,10 @@ func inDatabaseZero(refusal string, run func(*nodeActor, *Client, *cache.Call)) 
 	}
 }
 
-// changeIndexes changes the definitions for a command that replies OK.
+// changeIndexes changes the index definitions on behalf of a command that replies OK.
 func (c *Client) changeIndexes(call *cache.Call, change indexset.Change) {
 	done, change := c.laterDone(), change.Guarded(c.indexGuard(call.Cmd, call.Args[1]))
-	c.node.indexes.refresh(func(err error) { // a refusal must not rest on old definitions
+	c.node.indexes.refresh(func(err error) { // don't reject the change based on stale definitions
 		if err != nil {
 			done(err)
 			return
@@ -70,8 +70,9 @@ func (c *Client) changeIndexes(call *cache.Call, change indexset.Change) {
 	})
 }
 
-// indexGuard returns a function that refuses an index unless the client may write all keys with its prefixes. So a user cannot drop the
-// index of another application, or spend memory on its keys. Any goroutine may call the function.
+// indexGuard returns a function that rejects an index unless the client may write all keys with that index's prefixes.
+// This keeps a user from dropping another application's index, or from spending memory on its keys. The function is
+// safe for concurrent use.
 func (c *Client) indexGuard(cmd *cache.Command, name []byte) func(*indexset.Definition) error {
 	user, args := c.sess.User(), [][]byte{[]byte(cmd.Name), bytes.Clone(name)}
 	return func(d *indexset.Definition) error {
@@ -87,7 +88,7 @@ func (c *Client) indexGuard(cmd *cache.Command, name []byte) func(*indexset.Defi
 	}
 }
 
-// ftCreate: FT.CREATE index [options] SCHEMA field type ...
+// ftCreate implements FT.CREATE index [options] SCHEMA field type ...
 func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 	d, err := indexset.Define(call.Args)
 	if err == nil {
@@ -103,9 +104,9 @@ func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// ftDropIndex: FT.DROPINDEX index. The session divides the command if it has the option DD.
+// ftDropIndex implements FT.DROPINDEX index. With the DD option, the session breaks the command into parts instead.
 func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
-	emptyOption := len(call.Args) == 3 && len(call.Args[2]) == 0 // redis-py 4.6 to 5.3 sends it in place of DD
+	emptyOption := len(call.Args) == 3 && len(call.Args[2]) == 0 // redis-py 4.6 to 5.3 sends "" in place of DD
 	if len(call.Args) > 2 && !emptyOption {
 		call.Reply.Error(cache.ErrSyntax)
 		return
@@ -114,17 +115,18 @@ func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
 	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
 }
 
-// ftEdit: FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE and FT.ALIASDEL
+// ftEdit implements FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE and FT.ALIASDEL.
 func ftEdit(a *nodeActor, c *Client, call *cache.Call) {
 	if call.Cmd.Flags&cache.DenyOOM != 0 && a.node.full() {
 		call.Reply.Error(cache.ErrMemory)
 		return
 	}
-	args, _, _ := resp.CutCommand(nil, resp.AppendCommand(nil, call.Args...)) // the change may outlive the reply
+	// Copy the arguments, because the change may outlive the reply.
+	args, _, _ := resp.CutCommand(nil, resp.AppendCommand(nil, call.Args...))
 	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Edited(args) })
 }
 
-// ftList: FT._LIST
+// ftList implements FT._LIST.
 func ftList(a *nodeActor, c *Client, call *cache.Call) {
 	if call.DB != 0 {
 		call.Reply.Set(0)
@@ -142,19 +144,20 @@ func ftList(a *nodeActor, c *Client, call *cache.Call) {
 	})
 }
 
-// ftSearch: FT.SEARCH index query [options], FT.HYBRID index SEARCH ..., FT.TAGVALS index field, and FT.INFO index
+// ftSearch implements FT.SEARCH, FT.HYBRID, FT.TAGVALS and FT.INFO.
 func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 	c.query(call.Cmd, call.Args, (*cache.Query).Reply)
 }
 
-// ftPart runs a part of another command. Only other nodes and divided commands can send it.
+// ftPart runs one part of another command. Only other nodes, and commands that a session has divided into parts, may
+// send it.
 //
-//	FT._PART SEARCH ...    searches some shards for another node: see query.part
-//	FT._PART ROUND ...     likewise
-//	FT._PART CURSOR owner  runs FT.CURSOR with the other arguments, if this node has the cursor
+//	FT._PART SEARCH ...    searches some shards for another node; see query.part
+//	FT._PART ROUND ...     the same, for a specific round of the query
+//	FT._PART CURSOR owner  runs FT.CURSOR with the remaining arguments, if this node has the cursor
 //	FT._PART TTL index     returns the nanoseconds until a TEMPORARY index expires on this node
-//	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
-//	FT._PART FLUSH         drops all indexes, and returns their number
+//	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and a batch of them
+//	FT._PART FLUSH         drops all indexes, and returns how many there were
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	x := &a.node.indexes
 	switch args, fromPeer := call.Args, c.sess.Relays() && c.sess.User() == nil; {
@@ -188,7 +191,7 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// dropFlushedIndexes drops the indexes after a transaction with a flush.
+// dropFlushedIndexes drops the indexes after a transaction that contained a flush.
 func (c *Client) dropFlushedIndexes(w *work) {
 	c.node.holdNode(0, func() {
 		c.node.indexes.dropAll(func(_ int, err error) {
@@ -198,7 +201,7 @@ func (c *Client) dropFlushedIndexes(w *work) {
 	})
 }
 
-// dropAll drops the indexes for a flush. A cluster needs a leader for that, even if this node knows no index.
+// dropAll drops all indexes for a flush. In a cluster, this needs a leader even if this node knows of no indexes.
 func (x *indexes) dropAll(done func(dropped int, err error)) {
 	x.refresh(func(err error) {
 		count := len(x.set.Load().All())
@@ -216,25 +219,25 @@ func infoSearch(a *nodeActor, w *facts) {
 	w.add("search_used_memory_indexes", w.stats.IndexBytes)
 }
 
-// searchRow completes the row of a command about indexes. None of them can be part of a script, because replicas would not agree on
-// the definitions.
+// searchRow completes the definition of a search command. These commands are not allowed in scripts, because replicas
+// would not agree on the index definitions.
 func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
 	row.Group, row.Since = "search", "8.0.0"
-	if !row.Internal { // a flush has FT._PART on every level
+	if !row.Internal { // a flush uses FT._PART at every feature level
 		row.Level = max(row.Level, level.Indexes)
 	}
 	row.Flags |= cache.NoScript | cache.NoMulti
 	return command{run: run, Command: row}
 }
 
-// queryRow is searchRow for a command that only reads an index. It can be part of a transaction.
+// queryRow is like searchRow, for a command that only reads an index. Such a command is allowed in transactions.
 func queryRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
 	c := searchRow(inDatabaseZero(errIndexElsewhere, run), row)
 	c.Flags = cache.ReadOnly | cache.NoScript
 	return c
 }
 
-// editRow is searchRow for a command of ftEdit.
+// editRow is like searchRow, for a command implemented by ftEdit.
 func editRow(row cache.Command) command {
 	row.Level, row.Flags, row.Complexity = level.Ranking, row.Flags|cache.Write, "O(K) where K is the number of fields"
 	return searchRow(inDatabaseZero(errIndexElsewhere, ftEdit), row)
@@ -295,10 +298,10 @@ var searchCommands = []command{
 		Summary: "Returns the distinct tags of a field.", Syntax: "index:string field"}),
 }
 
-// dialectOption is the name that FT.CONFIG has for the setting search-default-dialect.
+// dialectOption is FT.CONFIG's name for the search-default-dialect setting.
 const dialectOption = "DEFAULT_DIALECT"
 
-// ftConfig: FT.CONFIG GET option, and FT.CONFIG SET option value
+// ftConfig implements FT.CONFIG GET option and FT.CONFIG SET option value.
 func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 	args, r := call.Args, call.Reply
 	gets, sets := len(args) == 3 && cache.Is(args[1], "get"), len(args) == 4 && cache.Is(args[1], "set")
@@ -311,7 +314,7 @@ func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 		r.Error("ERR Invalid option: the only one is " + dialectOption)
 	case gets && (known || string(args[2]) == "*"):
 		if r.Proto != 3 {
-			r.Array(1) // each pair is an array of its own
+			r.Array(1) // in RESP2, each pair is a nested array
 		}
 		r.Map(1)
 		r.BulkString(dialectOption)
@@ -323,8 +326,8 @@ func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// withDialect returns a query with the default dialect as its first option, which a later one replaces. So all shards
-// read the query alike, whatever the settings of their nodes are.
+// withDialect inserts the default dialect as the query's first option, where an explicit DIALECT overrides it. All
+// shards then parse the query the same way, regardless of their nodes' settings.
 func withDialect(cfg *config.Config, cmd *cache.Command, args [][]byte) [][]byte {
 	dialect := cfg.SearchDialect
 	if dialect <= 1 || !cmd.Has(trait.TakesDialect) {

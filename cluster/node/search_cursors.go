@@ -13,27 +13,27 @@ import (
 	"duva/resp"
 )
 
-// A cursor lives on the node that has run its FT.AGGREGATE. The next connection of a pool may lead to another node, so
-// a node that does not know an id asks all others.
+// A cursor lives on the node that ran its FT.AGGREGATE. A client pool's next connection may lead to a different node,
+// so a node that does not know a cursor ID asks all the others.
 
-// Limits of the cursors of a node. FT.AGGREGATE refuses to open one beyond them.
+// Per-node cursor limits. FT.AGGREGATE refuses to open a cursor that would exceed them.
 const (
 	maxCursors     = 1024
 	maxCursorBytes = 256 << 20
 )
 
-// errNoCursor begins like the error of Redis.
+// errNoCursor starts with the same words as the error in Redis.
 const errNoCursor indexset.Refusal = "Cursor not found: it has ended, has been idle too long, or its node is gone"
 
 const errCursorUnknown indexset.Refusal = "UNKNOWN a node that may have the cursor does not answer: " +
 	"send FT.AGGREGATE again"
 
-// cursors has the rows of FT.AGGREGATE WITHCURSOR that clients have yet to read. A client may never return for them, so
-// their number and their memory are limited, and idle ones are dropped. It belongs to the node actor.
+// cursors holds the rows of FT.AGGREGATE WITHCURSOR that clients have not read yet. A client may never come back for
+// them, so the number and size of cursors are limited, and idle ones are dropped. It is owned by the node actor.
 type cursors struct {
 	node     *Node
 	byID     map[int64]*cursor
-	sweeping bool // a timer runs
+	sweeping bool // a call to sweep is scheduled
 }
 
 type cursor struct {
@@ -42,7 +42,8 @@ type cursor struct {
 	until time.Duration
 }
 
-// cursorOwner identifies the client's user with its present rights, because these have selected the rows.
+// cursorOwner identifies the client's user together with its current permissions, because those determined which rows a
+// cursor holds.
 func (c *Client) cursorOwner() string {
 	user := c.sess.User()
 	if user == nil {
@@ -51,7 +52,7 @@ func (c *Client) cursorOwner() string {
 	return user.Name() + " " + user.Permissions()
 }
 
-// ftAggregate: FT.AGGREGATE index query [steps]
+// ftAggregate implements FT.AGGREGATE index query [steps].
 func ftAggregate(a *nodeActor, c *Client, call *cache.Call) {
 	owner := c.cursorOwner()
 	c.query(call.Cmd, call.Args, func(result *cache.Query, r *resp.Reply, took time.Duration) {
@@ -63,7 +64,7 @@ func ftAggregate(a *nodeActor, c *Client, call *cache.Call) {
 	})
 }
 
-// open appends the first page of a cursor.
+// open registers a cursor, unless it fits in one page, and appends its first page to r.
 func (cs *cursors) open(c *cursor, r *resp.Reply) {
 	if c.Ends() {
 		c.Read(r, 0)
@@ -81,7 +82,7 @@ func (cs *cursors) open(c *cursor, r *resp.Reply) {
 	if cs.byID == nil {
 		cs.byID = map[int64]*cursor{}
 	}
-	id := int64(1 + cs.node.sys.Uint64()>>12) // it fits into a double
+	id := int64(1 + cs.node.sys.Uint64()>>12) // fits exactly in a double
 	cs.byID[id] = c
 	cs.read(id, c, r)
 	if !cs.sweeping {
@@ -98,7 +99,7 @@ func (cs *cursors) read(id int64, c *cursor, r *resp.Reply) {
 	c.Read(r, id)
 }
 
-// sweep drops the idle cursors, once a second as long as there are any.
+// sweep drops idle cursors. It repeats once per second while any cursors exist.
 func (cs *cursors) sweep() {
 	now := cs.node.sys.Elapsed()
 	maps.DeleteFunc(cs.byID, func(_ int64, c *cursor) bool { return c.until < now })
@@ -108,8 +109,8 @@ func (cs *cursors) sweep() {
 	}
 }
 
-// use runs FT.CURSOR with the arguments after its name. If this node lacks the cursor, it reports false and
-// appends nothing.
+// use runs FT.CURSOR, with args starting at the subcommand. If this node does not have the cursor, it appends nothing
+// and returns false.
 func (cs *cursors) use(owner string, args [][]byte, r *resp.Reply) bool {
 	id, err := strconv.ParseInt(string(args[2]), 10, 64)
 	reads, count := cache.Is(args[0], "read"), int64(0)
@@ -133,7 +134,7 @@ func (cs *cursors) use(owner string, args [][]byte, r *resp.Reply) bool {
 	return true
 }
 
-// ftCursor: FT.CURSOR READ index id [COUNT rows], and FT.CURSOR DEL index id
+// ftCursor implements FT.CURSOR READ index id [COUNT rows] and FT.CURSOR DEL index id.
 func ftCursor(a *nodeActor, c *Client, call *cache.Call) {
 	switch routes := a.node.shared.Routes(); {
 	case a.node.indexes.cursors.use(c.cursorOwner(), call.Args[1:], call.Reply):
@@ -144,7 +145,7 @@ func ftCursor(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// findCursor sends FT.CURSOR to other nodes, and replies as soon as one of them has run it.
+// findCursor sends FT.CURSOR to the other nodes, and replies as soon as one of them has run it.
 func (c *Client) findCursor(call *cache.Call) {
 	head := [][]byte{[]byte("ft._part"), []byte("cursor"), []byte(c.cursorOwner())}
 	n, reply, command := c.node, c.laterReply(), resp.AppendCommand(nil, append(head, call.Args[1:]...)...)
@@ -154,11 +155,11 @@ func (c *Client) findCursor(call *cache.Call) {
 			reply(nil, func(r *resp.Reply) { r.Raw(all[found].raw) })
 		case slices.ContainsFunc(all, func(r peerReply) bool { return r.err != nil && r.err != errAbsent }):
 			reply(errCursorUnknown, nil)
-		default: // its text covers an absent node
+		default: // errNoCursor also covers the case that the cursor's node is gone
 			reply(errNoCursor, nil)
 		}
 	})
 }
 
-// hasCursor reports whether another node has run FT.CURSOR.
+// hasCursor reports whether r comes from the node that had the cursor.
 func hasCursor(r peerReply) bool { return r.err == nil && len(r.raw) > 0 && r.raw[0] != '-' }

@@ -10,20 +10,20 @@ import (
 	"duva/resp"
 )
 
-// indexExpiry drops the TEMPORARY indexes that nobody uses, one at a time. It belongs to the node actor.
+// indexExpiry drops unused TEMPORARY indexes, one at a time. It is owned by the node actor.
 //
-// Each node sees only some searches and writes. So the leader of slot 0 asks all members, and drops an index only if
-// it has expired on each. A node that does not answer keeps the index alive.
+// Each node only sees some of the searches and writes. The leader of slot 0 therefore asks all members, and only drops
+// an index that has expired on every one of them. A node that does not answer keeps the index alive.
 type indexExpiry struct {
 	node      *Node
 	deadlines indexset.Deadlines
 	busy      bool
 }
 
-// expiryRetry is the pause after an attempt that has failed.
+// expiryRetry is the delay after a failed attempt.
 const expiryRetry = 10 * time.Second
 
-// observe returns the deadlines, with all uses until now.
+// observe updates the deadlines with all uses so far, and returns them.
 func (e *indexExpiry) observe() *indexset.Deadlines {
 	members := 1
 	if routes := e.node.shared.Routes(); routes != nil {
@@ -31,13 +31,13 @@ func (e *indexExpiry) observe() *indexset.Deadlines {
 	}
 	set := e.node.indexes.set.Load()
 	if e.node.shared.Refuses(session.Loading) {
-		set = nil // the time begins when clients can use the indexes
+		set = nil // the TTL only starts once clients can use the indexes
 	}
 	e.deadlines.Observe(set, members, e.node.sys.Elapsed())
 	return &e.deadlines
 }
 
-// timeLeft returns the time for which this node wants to keep an index, which may be nil.
+// timeLeft returns how much longer this node wants to keep the index d, which may be nil.
 func (e *indexExpiry) timeLeft(d *indexset.Definition) time.Duration {
 	left, temporary := e.observe().Left(d, e.node.sys.Elapsed())
 	if !temporary { // the definitions are changing
@@ -46,7 +46,7 @@ func (e *indexExpiry) timeLeft(d *indexset.Definition) time.Duration {
 	return left
 }
 
-// checkNext begins to drop the next expired index, if that is the duty of this node.
+// checkNext starts dropping the next expired index, if this node is responsible for that.
 func (e *indexExpiry) checkNext() {
 	routes := e.node.shared.Routes()
 	d := e.observe().Expired(e.node.sys.Elapsed())
@@ -64,7 +64,7 @@ func (e *indexExpiry) checkNext() {
 	e.confirm(d, peers)
 }
 
-// confirm asks the peers one after the other, and drops the index if it has expired on all of them.
+// confirm asks the peers one at a time, and drops the index if it has expired on all of them.
 func (e *indexExpiry) confirm(d *indexset.Definition, peers []string) {
 	if left := e.timeLeft(d); left > 0 {
 		e.postpone(d, left)
@@ -90,7 +90,8 @@ func (e *indexExpiry) confirm(d *indexset.Definition, peers []string) {
 	})
 }
 
-// drop drops an index with its keys, as Redis does. But no timer may delete the rows of an origin.
+// drop drops an index together with its keys, as Redis does. It keeps the keys if they may belong to an origin, because
+// a timer must never delete an origin's rows.
 func (e *indexExpiry) drop(d *indexset.Definition) {
 	command := []string{"FT.DROPINDEX", d.Name()}
 	if !slices.ContainsFunc(d.Prefixes(), e.mayHaveOrigin) {
@@ -107,7 +108,7 @@ func (e *indexExpiry) drop(d *indexset.Definition) {
 	})
 }
 
-// mayHaveOrigin reports whether a key with a prefix may match the pattern of an origin.
+// mayHaveOrigin reports whether a key that starts with prefix could match an origin's pattern.
 func (e *indexExpiry) mayHaveOrigin(prefix string) bool {
 	for _, line := range e.node.Config().Origins {
 		head, _, _ := strings.Cut(line.Pattern, "*")
@@ -118,7 +119,7 @@ func (e *indexExpiry) mayHaveOrigin(prefix string) bool {
 	return false
 }
 
-// postpone leaves an index alone for some time, if it still exists, and turns to the next one.
+// postpone delays the next check of an index by pause, if the index still exists, and moves on to the next one.
 func (e *indexExpiry) postpone(d *indexset.Definition, pause time.Duration) {
 	e.deadlines.Postpone(d, e.node.sys.Elapsed()+pause)
 	e.busy = false

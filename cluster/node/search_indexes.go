@@ -12,28 +12,29 @@ import (
 	"duva/persist/vfs"
 )
 
-// indexes has the search indexes of a node. Their definitions are not keys, and belong to no shard: a cluster stores
-// them once for all nodes, and a standalone server has them in indexStore. Each shard derives the contents from its own
-// keys.
+// indexes holds a node's search indexes. Their definitions are not keys and do not belong to any shard: a cluster
+// stores them once for all nodes, and a standalone server keeps them in indexStore. Each shard builds the index
+// contents from its own keys.
 //
-// FT.CREATE may reply on one node before another node has the definition. So a command first refreshes the definitions.
-// Otherwise a search through the other node would fail with an unknown index.
+// FT.CREATE may reply on one node before another node has the definition. Each command therefore refreshes the
+// definitions first. Otherwise a search on the other node would fail with an unknown index.
 type indexes struct {
 	node   *Node
-	set    atomic.Pointer[indexset.Set] // nil: there has never been an index
-	owners []ownedIndexes               // by shard actor, which owns its element
+	set    atomic.Pointer[indexset.Set] // nil if there has never been an index
+	owners []ownedIndexes               // one element per shard actor, owned by that actor
 
 	cursors cursors
 	expiry  indexExpiry
 
-	// The node actor owns these. Each client, and each search of another node, is in them once at most.
+	// The remaining fields are owned by the node actor. Each client, and each search from another node, waits at most
+	// once.
 	refreshing bool
-	waiting    []func(error) // for the next refresh, because the one under way may have begun before their commands
+	waiting    []func(error) // wait for the next refresh, as the current one may predate their commands
 }
 
 type ownedIndexes struct {
-	set      *indexset.Set // that the actor's shards have
-	building bool          // the next slice of a build is on its way
+	set      *indexset.Set // the definitions that the actor's shards are using
+	building bool          // the next slice of an index build is scheduled
 }
 
 func (x *indexes) init(n *Node) {
@@ -41,17 +42,17 @@ func (x *indexes) init(n *Node) {
 	x.owners = make([]ownedIndexes, n.layout.Owners)
 }
 
-// SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
+// SetIndexes replaces the index definitions with the cluster's. It is safe for concurrent use.
 func (n *Node) SetIndexes(set *indexset.Set) { n.indexes.store(set) }
 
-// mayExist reports whether the node may have indexes. A member of a cluster always may: another node may just have
-// created one, also on a level of which this node has not heard yet.
+// mayExist reports whether the node may have indexes. For a cluster member that is always true, because another node
+// may just have created one, possibly at a feature level that this node has not heard of yet.
 func (x *indexes) mayExist() bool {
 	routes := x.node.shared.Routes()
 	return len(x.set.Load().All()) > 0 || x.node.ports.Indexes != nil && routes != nil && routes.Member
 }
 
-// adoptIndexes gives the actor's shards the present definitions.
+// adoptIndexes gives the actor's shards the current definitions.
 func (a *shardActor) adoptIndexes() {
 	if set, adopted := a.node.indexes.set.Load(), &a.node.indexes.owners[a.owner].set; set != *adopted {
 		*adopted = set
@@ -59,8 +60,8 @@ func (a *shardActor) adoptIndexes() {
 	}
 }
 
-// buildIndexes begins to add the keys to the indexes that lack them. Followers do so too, so that searches are fast at once after a
-// failover.
+// buildIndexes starts indexing the existing keys for any incomplete indexes. Followers do this too, so that searches
+// are fast right after a failover.
 func (a *shardActor) buildIndexes(now cache.Millis) {
 	if !a.node.indexes.owners[a.owner].building {
 		a.buildSlice(now)
@@ -76,8 +77,8 @@ func (a *shardActor) buildSlice(now cache.Millis) {
 	}
 }
 
-// change replaces the definitions by the result of a change, and then calls done. The caller holds the token of the
-// node actor.
+// change replaces the definitions with the result of change, and then calls done. The caller must hold the node actor's
+// token.
 func (x *indexes) change(change indexset.Change, done func(error)) {
 	if cluster := x.node.ports.Indexes; cluster != nil {
 		cluster.Change(change.Guarded(x.levelAllows), done)
@@ -86,7 +87,7 @@ func (x *indexes) change(change indexset.Change, done func(error)) {
 	indexStore.change(x.node, x.keepingDropped(change), done)
 }
 
-// levelAllows refuses a definition that some nodes of the cluster may not understand.
+// levelAllows rejects a definition that some of the cluster's nodes might not understand.
 func (x *indexes) levelAllows(d *indexset.Definition) error {
 	if d.Level() <= max(x.node.level(), level.Indexes) {
 		return nil
@@ -110,13 +111,14 @@ func (x *indexes) unstemmed() (all []findings.Unstemmed) {
 	return all
 }
 
-// adding returns the change that adds the definitions of a dump.
+// adding returns a Change that adds the definitions from an RDB file.
 func adding(set *indexset.Set) indexset.Change {
 	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
 }
 
-// refresh calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader
-// confirms that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
+// refresh calls then once this node knows every definition change that any node has acknowledged. If no leader confirms
+// that within leaderWait, then receives an error. The caller must hold the node actor's token, and then also runs with
+// it.
 func (x *indexes) refresh(then func(error)) {
 	n := x.node
 	if n.ports.Indexes == nil {
@@ -138,7 +140,8 @@ func (x *indexes) refresh(then func(error)) {
 	x.awaitRefresh(refreshed)
 }
 
-// awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the next one.
+// awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the
+// next one.
 func (x *indexes) awaitRefresh(then func(error)) {
 	if x.waiting = append(x.waiting, then); !x.refreshing {
 		x.beginRefresh()
@@ -160,8 +163,8 @@ func (x *indexes) beginRefresh() {
 	})
 }
 
-// keepingDropped returns a change that saves the definitions of a standalone server before it drops all of them, as a
-// flush does. Its log does not have them, unlike that of a cluster.
+// keepingDropped wraps change so that a standalone server saves its definitions for --recover before dropping all of
+// them, as a flush does. Unlike a cluster's log, a standalone server's log does not contain them.
 func (x *indexes) keepingDropped(change indexset.Change) indexset.Change {
 	n := x.node
 	return func(present *indexset.Set) (*indexset.Set, error) {

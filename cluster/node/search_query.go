@@ -13,25 +13,26 @@ import (
 	"duva/resp"
 )
 
-// clientQuery takes a client's query from the command to the reply. A query may need several rounds over all shards,
-// and its index may be altered or dropped meanwhile. It then begins again, because partial results for two definitions
-// cannot be merged. It belongs to the node actor.
+// clientQuery drives a client's query from the command to the reply. A query may need several rounds over all shards,
+// and its index may be altered or dropped in between. It then starts over, because partial results for different
+// definitions cannot be merged. It is owned by the node actor.
 type clientQuery struct {
 	query
 	node   *Node
-	guard  func(*indexset.Definition) error // of a command that writes
+	guard  func(*indexset.Definition) error // the permission check for a write command, or nil
 	result *cache.Query
 	starts int
 	done   func(error)
 }
 
-// maxStarts limits how often a query begins again because its index is altered or dropped. Then it gets an error.
+// maxStarts limits how many times a query is started when its index keeps being altered or dropped. After that, it
+// fails.
 const maxStarts = 4
 
-// answerFunc appends the reply of a finished query.
+// answerFunc appends a finished query's reply.
 type answerFunc func(result *cache.Query, r *resp.Reply, took time.Duration)
 
-// query runs a command on all shards, for the keys that the client may use in the command cmd.
+// query runs a search on all shards, limited to the keys that the client may access with cmd.
 func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 	n, round, reply, began := c.node, c.work.round, c.laterReply(), c.node.sys.Elapsed()
 	args = withDialect(n.Config(), cmd, args)
@@ -50,13 +51,13 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 		})
 	}
 	if n.Config().Reads == config.ReadsLocal && q.guard == nil && q.lookUp() != nil {
-		q.start(nil) // the definition may be as old as the keys
+		q.start(nil) // with local reads, the definition may be as stale as the keys
 		return
 	}
 	n.indexes.refresh(q.start)
 }
 
-// keyFilter is User.KeyFilter for a user that may be nil.
+// keyFilter is like User.KeyFilter, but user may be nil.
 func keyFilter(user *acl.User, cmd *cache.Command, args [][]byte) func([]byte) bool {
 	if user == nil {
 		return nil
@@ -64,7 +65,7 @@ func keyFilter(user *acl.User, cmd *cache.Command, args [][]byte) func([]byte) b
 	return user.KeyFilter(cmd, args)
 }
 
-// lookUp returns the index of the query, or nil. FT.DROPINDEX takes no alias.
+// lookUp returns the query's index, or nil. It does not resolve aliases for FT.DROPINDEX.
 func (q *clientQuery) lookUp() *indexset.Definition {
 	set := q.node.indexes.set.Load()
 	if q.guard != nil {
@@ -73,7 +74,7 @@ func (q *clientQuery) lookUp() *indexset.Definition {
 	return set.Resolve(string(q.args[1]))
 }
 
-// start begins the first round, unless the refresh of the definitions has failed.
+// start starts the first round, unless refreshing the definitions failed with err.
 func (q *clientQuery) start(err error) {
 	q.starts++
 	if err == nil {
@@ -86,7 +87,7 @@ func (q *clientQuery) start(err error) {
 	q.scatter()
 }
 
-// prepare checks the query against the definition of its index.
+// prepare validates the query against its index definition.
 func (q *clientQuery) prepare() (err error) {
 	q.index = q.lookUp()
 	if q.index == nil {
@@ -122,7 +123,7 @@ func (q *clientQuery) scatter() {
 	s.ask(q.node.RoutedLayout().Present())
 }
 
-// finish runs the steps of an aggregation in slices.
+// finish runs an aggregation's steps, in slices.
 func (q *clientQuery) finish() {
 	if q.result.Finish() {
 		q.done(nil)
@@ -131,7 +132,7 @@ func (q *clientQuery) finish() {
 	new(actor.Hold).StartPatiently(q.node.sys, q.finish, q.node.nodeToken()...)
 }
 
-// searchInTransaction implements session.Shared.Search. The caller holds the owners of all shards.
+// searchInTransaction implements session.Shared.Search. The caller must hold the owners of all shards.
 func (x *indexes) searchInTransaction(space *cache.Space, call *cache.Call, permissions string) {
 	n := x.node
 	for shard := range n.layout.Shards {
@@ -162,7 +163,7 @@ func (x *indexes) searchInTransaction(space *cache.Space, call *cache.Call, perm
 	q.Reply(call.Reply, n.sys.Elapsed()-began)
 }
 
-// permittedKeys is keyFilter for the result of User.Permissions. The empty text permits all keys.
+// permittedKeys is like keyFilter, but takes the result of User.Permissions. An empty string permits all keys.
 func (n *Node) permittedKeys(permissions string, cmd *cache.Command, args [][]byte) func([]byte) bool {
 	if permissions == "" {
 		return nil
@@ -170,7 +171,8 @@ func (n *Node) permittedKeys(permissions string, cmd *cache.Command, args [][]by
 	return n.catalog.Permitted(permissions).KeyFilter(cmd, args)
 }
 
-// postSearching passes a transaction with a search to its shard, as soon as the node knows all indexes of the cluster.
+// postSearching passes a transaction that contains a search to its shard, once the node knows all of the cluster's
+// indexes.
 func (c *Client) postSearching(w *work) {
 	n, ask := c.node, &w.asks[0]
 	refreshed := func(err error) {

@@ -5,10 +5,11 @@ import (
 	"duva/resp"
 )
 
-// SplitExample names two keys of one of the SplitHazards, or returns "". Any goroutine may call it.
+// SplitExample returns two keys that illustrate one of the SplitHazards, or "". It is safe for concurrent use.
 func (n *Node) SplitExample(shard int) string { return n.nodeActor.splitCheck.Example(shard, n.now()) }
 
-// laterWithoutKeys is later for the CLUSTER SPLIT of a user who must not see the names of keys.
+// laterWithoutKeys is like later, but removes the example keys from a CLUSTER SPLIT error, for a user who must not see
+// key names.
 func (c *Client) laterWithoutKeys() func(write func(*resp.Reply)) {
 	reply := c.later()
 	return func(write func(*resp.Reply)) {

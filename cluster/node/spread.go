@@ -1,6 +1,6 @@
 package node
 
-// AdoptSpread puts the list of spread-keys of a cluster in force. The node must not have or serve any keys yet.
+// AdoptSpread applies a cluster's spread-keys list. The node must not hold or serve any keys yet.
 func (n *Node) AdoptSpread(list string) error {
 	if list == n.layout.Spread.String() {
 		return nil
@@ -11,7 +11,7 @@ func (n *Node) AdoptSpread(list string) error {
 	n.layout.Spread.Set(list)
 	n.holdAll(0, func() {
 		next, err := n.Config().WithSpread(n.layout.Spread.String())
-		if err != nil { // a CONFIG SET has come between
+		if err != nil { // a CONFIG SET ran in between
 			n.ports.Logger.Error("this node's configuration conflicts with its cluster", "error", err)
 			return
 		}

@@ -8,8 +8,9 @@ import (
 	"duva/config"
 )
 
-// The state of an actor has no lock. Other code may touch it only in a turn of that actor, or while an actor.Hold has
-// the actor's token, which counts as a turn. This file has the functions that get there. They are not interchangeable:
+// An actor's state has no lock. Code may only access it during one of that actor's turns, or while an actor.Hold has
+// the actor's token, which counts as a turn. This file contains the functions that run code in a turn. They are not
+// interchangeable:
 //
 //	function                        owns                      caller             begins
 //	Node.holdAllAndWait             all actors                not in a turn      at once; the caller blocks
@@ -29,19 +30,20 @@ import (
 //
 // "All actors" are those in Node.tokens: the node actor, the shard actors and the journal.
 //
-// Only the first two block, or run their function before they return. Timers keep no order: of two calls, the later
-// one may run first. So the messages of a replica, which must follow the order of its log, use tellShard.
+// Only the first two block, or run their function before they return. Timers are unordered: of two calls, the later one
+// may run first. A replica's messages must follow its log order, so they use tellShard.
 //
-// None of these drops its work while the node runs. Timers and holds find room in a full mailbox, and tellShard panics.
+// None of these drops its work while the node is running. Timers and holds are delivered even to a full mailbox, and
+// tellShard panics in that case.
 //
-// After a task from logState.after or tellShard, the actor completes the requests that have ended. A function under a
-// hold has to do that itself, with shardActor.complete. Otherwise their clients wait for a later turn.
+// After a task from logState.after or tellShard, the actor completes any finished requests. A function that runs under
+// a hold has to do that itself, with shardActor.complete, or their clients will wait until a later turn.
 
-// holdAllAndWait runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has
-// stopped. Do not call it from a turn of an actor.
+// holdAllAndWait runs f with the tokens of all actors held, and waits for it to finish. It returns false if the node
+// has stopped. It must not be called from an actor.
 func (n *Node) holdAllAndWait(f func()) bool { return n.holdAndWait(n.tokens, f) }
 
-// holdAndWait is holdAllAndWait for some tokens.
+// holdAndWait is like holdAllAndWait, but only holds the given tokens.
 func (n *Node) holdAndWait(tokens []actor.Token, f func()) bool {
 	var hold actor.Hold
 	var join actor.Join
@@ -54,38 +56,39 @@ func (n *Node) holdAndWait(tokens []actor.Token, f func()) bool {
 	return join.Wait()
 }
 
-// holdAll calls f after the time d, while it holds the tokens of all actors.
+// holdAll calls f after d, with the tokens of all actors held.
 func (n *Node) holdAll(d time.Duration, f func()) {
 	new(actor.Hold).StartAfter(n.sys, d, f, n.tokens...)
 }
 
-// holdShards calls f after the time d, while it holds the tokens of all shard actors and of the journal.
+// holdShards calls f after d, with the tokens of all shard actors and the journal held.
 func (n *Node) holdShards(d time.Duration, f func()) {
 	new(actor.Hold).StartAfter(n.sys, d, f, n.shardTokens()...)
 }
 
-// holdNode calls f after the time d, while it holds the token of the node actor.
+// holdNode calls f after d, with the node actor's token held.
 func (n *Node) holdNode(d time.Duration, f func()) {
 	new(actor.Hold).StartAfter(n.sys, d, f, n.nodeToken()...)
 }
 
-// schedule calls f in a later turn of the actor. Any goroutine may call it.
+// schedule calls f in a later turn of the actor. It is safe for concurrent use.
 func (a *shardActor) schedule(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, f, a.node.shardRefs[a.owner].Token())
 }
 
-// scheduleAfterInput calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile.
-// A message to itself would let only those pass that are in its mailbox.
+// scheduleAfterInput calls f in a later turn of the actor, after any commands that have reached the sockets by then. If
+// the actor sent itself a message instead, only the commands already in its mailbox would run first.
 func (a *shardActor) scheduleAfterInput(f func()) {
 	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
 }
 
-// inBackground is scheduleAfterInput after the time d, for a slice of work that may keep all actors busy for long.
+// inBackground is like scheduleAfterInput with a delay of d, for one slice of a job that may keep all actors busy for a
+// long time.
 func (a *shardActor) inBackground(d time.Duration, f func()) {
 	new(actor.Hold).StartInBackground(a.node.sys, d, f, a.node.shardRefs[a.owner].Token())
 }
 
-// everywhere calls f while all shard actors are held, soon after the present turn.
+// everywhere calls f with all shard actors held, soon after the current turn.
 func (a *shardActor) everywhere(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, func() {
 		a.commits.HoldsAll = true
@@ -94,7 +97,7 @@ func (a *shardActor) everywhere(f func()) {
 	}, a.node.shardTokens()...)
 }
 
-// whileStill calls f while the owners of the queues are held, unless the wait has ended before.
+// whileStill calls f with the owners of the waiter's queues held, unless the client has stopped waiting by then.
 func (w *waiter) whileStill(f func()) {
 	new(actor.Hold).StartAfter(w.client.node.sys, 0, func() {
 		if !w.left {
@@ -107,35 +110,36 @@ func (w *waiter) whileStill(f func()) {
 // message even if the mailbox is full.
 func (n *Node) certainly(m nodeMessage) { actor.After(n.sys, 0, n.nodeRef, m) }
 
-// tellShard sends a message of a replica to the shard's actor, at the end of a turn. The mailbox has room for
-// replicaMessages of each shard. If it is full, the actor has stood still for seconds, and the node stops, because its
-// state would miss the message.
+// tellShard sends a replica's message to the shard's actor, at the end of the current turn. The mailbox has room for
+// replicaMessages per shard. If it is full, the actor has been stalled for seconds, and the node panics, because
+// dropping the message would corrupt its state.
 func (n *Node) tellShard(shard int, m shardMessage) {
 	ref := n.journalOr(shard)
 	n.certain(ref, m, ref.TellNext(m))
 }
 
-// after runs a task in a turn of a log's actor, after a pause.
+// after runs t on the log's actor after pause.
 func (s *logState) after(pause time.Duration, t task) {
 	actor.After(s.on.node.sys, pause, s.on.node.journalOr(s.Number), shardMessage(t))
 }
 
-// continueOnWorker makes a worker goroutine handle a message of a replica, after the messages that wait.
+// continueOnWorker makes a worker goroutine handle a replica's message, after the messages that are already queued.
 //
-// Such a message usually runs on the goroutine that reads the connection to another node. A script of seconds would cut
-// this node off there, with all its shards. So a shard actor moves to a worker before it applies a span that may stall,
-// or runs the scripts of reads that have been confirmed.
+// Such a message usually runs on the goroutine that reads the connection from another node. A script that ran there for
+// seconds would cut off this node and all its shards. A shard actor therefore moves to a worker before it applies a
+// span that may stall, or runs the scripts of confirmed reads.
 func (a *shardActor) continueOnWorker(shard int, m shardMessage) {
 	a.node.shardRefs[a.owner].Detach()
 	a.node.tellShard(shard, m)
 }
 
-// scriptsRunOnWorkers reports whether all long scripts run on workers, because each waits for a message of a replica.
+// scriptsRunOnWorkers reports whether all long scripts run on workers, which is the case if every script has to wait
+// for a message from a replica.
 func (n *Node) scriptsRunOnWorkers() bool {
 	return n.Clustered() && n.Config().Reads == config.ReadsLinearizable
 }
 
-// journalOr returns the actor of a shard, or the journal for Whole.
+// journalOr returns a shard's actor, or the journal for Whole.
 func (n *Node) journalOr(shard int) actor.Ref[shardMessage] {
 	if shard == Whole {
 		return n.journal.ref
@@ -143,7 +147,7 @@ func (n *Node) journalOr(shard int) actor.Ref[shardMessage] {
 	return n.shardRefs[n.layout.Owner(shard)]
 }
 
-// certain stops the node if an actor has refused a message.
+// certain panics if an actor's mailbox has rejected m while the node is running.
 func (n *Node) certain(to actor.Ref[shardMessage], m shardMessage, taken bool) {
 	if !taken && !n.sys.Stopped() {
 		panic(fmt.Sprintf("node: an actor %q does not take %T", to.Name(), m))

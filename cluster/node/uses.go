@@ -9,22 +9,24 @@ import (
 	"duva/persist/rdb"
 )
 
-// A restart remembers which keys are in use. Dumps and snapshots have their idle times or frequencies, and a replica
-// fetches those since its snapshot from another one: see clienthints.Recall.
+// A key's "use" is its access history, which the eviction policy needs, and which survives a restart. RDB files and
+// snapshots store each key's idle time or frequency, and a replica fetches the uses since its snapshot from another
+// replica (see clienthints.Recall).
 
-// auxTick is the name of the field with cache.UseTime.TickSeconds, which only files of 0.7.0 have.
+// auxTick is the RDB aux field that holds cache.UseTime.TickSeconds. Only files written by 0.7.0 have it.
 const auxTick = "duva-tick"
 
-// auxTickMillis is the name of the field of a dump with cache.UseTime.TickMillis.
+// auxTickMillis is the RDB aux field that holds cache.UseTime.TickMillis.
 const auxTickMillis = "duva-tick-ms"
 
-// evictsByUse reports whether the policy depends on the uses of the keys.
+// evictsByUse reports whether the eviction policy depends on the keys' access history.
 func evictsByUse(cfg *config.Config) bool {
 	order := evictionOf(cfg).Order
 	return cfg.MaxMemoryPolicy != config.NoEviction && order != cache.AtRandom && order != cache.NearestDeadline
 }
 
-// withUses gives a cut that has just begun the uses of its items. As in Redis, only a policy that needs them does.
+// withUses makes a newly started cut include its items' access history. As in Redis, it only does so if the eviction
+// policy needs it.
 func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	if evictsByUse(n.Config()) {
 		cut.KeepUses(n.now())
@@ -32,8 +34,8 @@ func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	return cut
 }
 
-// portableUse returns only the idle time of a use under LHD. Redis writes one opcode before a key, and some readers
-// rely on that. The idle time keeps the order of use, on which the promises of the policy rest.
+// portableUse reduces an LHD use to its idle time. Redis writes only one such opcode before a key, and some RDB readers
+// rely on that. The idle time preserves the access order, which is what the policy's guarantees depend on.
 func portableUse(use rdb.Use) rdb.Use {
 	if use.HasTicks {
 		return rdb.Use{Idle: use.Idle, HasIdle: true}
@@ -41,26 +43,27 @@ func portableUse(use rdb.Use) rdb.Use {
 	return use
 }
 
-// mixedUsesVersion is the release whose dumps under LHD have a frequency in place of the idle time of some keys.
+// mixedUsesVersion is the release whose RDB files, under LHD, store a frequency instead of an idle time for some keys.
 const mixedUsesVersion = "0.9.0"
 
-// fromMixedUses gives a use of such a dump its age under LHD. The frequencies 6 to 9 count the hits of a key in
-// repeated use, and tell no age. Such a key may be an active session, so it counts as just used.
+// fromMixedUses derives the LHD age of a use from such a file. Frequencies 6 to 9 count the hits of a repeatedly used
+// key, and say nothing about its age. Such a key may be an active session, so we treat it as just used.
 func fromMixedUses(use rdb.Use) rdb.Use {
 	use.HasTicks = use.HasTicks || use.Freq >= 6 && use.Freq <= 9
 	return use
 }
 
-// useRecall fetches the uses for the replica of one shard.
+// useRecall fetches the access history for one shard's replica.
 type useRecall struct {
 	clienthints.Recall
-	asked cache.UseMark // when it has sent its last question
+	asked cache.UseMark // when the last request was sent
 
-	snapshotAt cache.Millis // when the uses of its snapshot were measured; 0: it has installed none
-	resumed    bool         // the uses are no longer just those that the snapshot and the log have left
+	snapshotAt cache.Millis // when the snapshot's uses were measured; 0 if none was installed
+	resumed    bool         // the uses have been updated since the snapshot and log were loaded
 }
 
-// resumeUses corrects the uses of a replica that has learned none from others, as after a restart of all nodes.
+// resumeUses corrects the access history of a replica that could not fetch any from other replicas, for example after
+// all nodes have restarted.
 func (a *shardActor) resumeUses(s *logState) {
 	start := 1000 * a.node.nodeActor.began
 	replayed := s.Leads() || s.AppliedTime() >= start
@@ -70,7 +73,7 @@ func (a *shardActor) resumeUses(s *logState) {
 	}
 }
 
-// recallUses sends the questions that are due.
+// recallUses sends any requests for access history that are due.
 func (a *shardActor) recallUses() {
 	n := a.node
 	if n.ports.Hints == nil || !evictsByUse(n.Config()) {
@@ -87,7 +90,8 @@ func (a *shardActor) recallUses() {
 	}
 }
 
-// offerRecall passes a frame to the actor of its shard. Each replica has one under way. Any goroutine may call it.
+// offerRecall passes a frame to its shard's actor. Each replica has at most one in flight. It is safe for concurrent
+// use.
 func (n *Node) offerRecall(shard int, from clienthints.NodeID, frame []byte) {
 	if n.layout.Names(shard) {
 		a := n.shards[n.layout.Owner(shard)]
@@ -102,7 +106,7 @@ func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte
 	}
 	n, s := a.node, a.ownLogs[i]
 	uses := func(dst []byte, cursor uint64) ([]byte, uint64) {
-		bytes := clienthints.MaxReadBytes / len(n.layout.Present()) // the lists share a connection with the logs
+		bytes := clienthints.MaxReadBytes / len(n.layout.Present()) // these lists share a connection with the logs
 		return a.space.AppendUses(dst, shard, cursor, bytes, n.now())
 	}
 	list := s.recall.HandleFrame(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)

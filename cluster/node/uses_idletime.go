@@ -6,15 +6,16 @@ import (
 	"duva/resp"
 )
 
-// Each replicated node serves reads, and tells the others of some at best. So before a round with OBJECT IDLETIME
-// runs, the node asks the others for the idle times of these keys, and adopts the lowest. A node that does not answer
-// is left out.
+// Every replicated node serves reads, and tells the others about some of them at best. Before running a round that
+// contains OBJECT IDLETIME, a node therefore asks the others for those keys' idle times, and adopts the lowest. Nodes
+// that do not answer are ignored.
 
-// idleTimeWave limits the keys in one pipeline to a peer, whose replies are read only after all of it has been sent.
+// idleTimeBatch limits the number of keys in one pipeline to a peer, because its replies are only read after all of it
+// has been sent.
 const idleTimeWave = 1024
 
-// prefetchIdleTimes begins to fetch the idle times for a round, and reports whether it needs any. Emit then calls
-// endPrefetch.
+// prefetchIdleTimes starts fetching the idle times that a round needs, and reports whether there are any. If so, Emit
+// later calls endPrefetch.
 func (c *Client) prefetchIdleTimes(w *work) bool {
 	calls := c.sess.IdleTimeCalls(w.round)
 	if calls == nil || w.askedIdle || !c.node.Replicated() {
@@ -33,7 +34,7 @@ func (c *Client) prefetchIdleTimes(w *work) bool {
 	return true
 }
 
-// fetchIdleTimes asks one peer, wave by wave, and then closes the line.
+// fetchIdleTimes queries one peer in batches, and then closes the line.
 func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 	if len(calls) == 0 {
 		line.Close()
@@ -46,7 +47,7 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 		args := [][]byte{[]byte("object"), []byte("idletime"), call.Keys[0].Bytes}
 		commands = c.sess.AppendForwarded(commands, call.DB, args)
 	}
-	// A line takes a single command for a WATCH, and would need a further round trip to undo it.
+	// Add a PING, because a Line assumes that a lone command is a WATCH, and would need another round trip to undo it.
 	commands = resp.AppendCommandString(commands, "ping")
 	line.Forward(2, commands, len(wave)+1, func(answer []byte, _ bool, _ error) {
 		owner.schedule(func() {

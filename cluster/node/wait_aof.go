@@ -13,39 +13,40 @@ import (
 	"duva/resp"
 )
 
-// WAITAOF waits until writes are synced to disks. A write is in the log of its node before its client gets the reply, so one sync of that
-// log suffices, whatever the setting fsync says. For other nodes, the command first counts the copies as WAIT does, and then asks all
-// nodes to sync their logs.
+// WAITAOF waits until writes have been synced to disk. A write is in its node's log before the client gets the reply,
+// so one sync of that log is enough, regardless of the fsync setting. For other nodes, the command first counts the
+// replicas as WAIT does, and then asks all nodes to sync their logs.
 
-// LogSyncer is a Cluster or a Journal that can sync its log on request.
+// LogSyncer is implemented by a Cluster or Journal that can sync its log on request.
 type LogSyncer interface {
-	// SyncLog makes all entries durable that the log has written. done is called once, perhaps in a turn of another actor. The node
-	// waits for that before its next call.
+	// SyncLog makes all entries that the log has written durable. done is called once, possibly on another actor. The
+	// node does not call SyncLog again before then.
 	SyncLog(done func(synced bool))
 }
 
-// diskWait is the part of a copiesWait that only WAITAOF has. It belongs to the node actor.
+// diskWait is the WAITAOF-specific part of a copiesWait. It is owned by the node actor.
 type diskWait struct {
 	needsLocal bool
-	syncing    bool  // the sync of this node's log is under way
-	local      bool  // that log is synced
-	asking     bool  // the other nodes have yet to be counted, or to answer
-	others     int64 // number of other nodes whose copies are synced
+	syncing    bool  // this node's log is being synced
+	local      bool  // this node's log has been synced
+	asking     bool  // still counting the other nodes, or waiting for their answers
+	others     int64 // number of other nodes whose replicas are synced
 }
 
-// append appends the reply.
+// append appends the WAITAOF reply to r.
 func (d *diskWait) append(r *resp.Reply) {
 	r.Array(2)
 	r.Int(int64(handler.Flag(d.local)))
 	r.Int(d.others)
 }
 
-// diskWaitStep runs a function in a turn of the node actor.
+// diskWaitStep is a message that runs a function on the node actor.
 type diskWaitStep func(*nodeActor)
 
 func (diskWaitStep) toNode() {}
 
-// parseWaitAOF parses WAITAOF numlocal numreplicas timeout. If the arguments are wrong, it replies with the error and returns nil.
+// parseWaitAOF parses WAITAOF numlocal numreplicas timeout. If the arguments are invalid, it replies with an error and
+// returns nil.
 func parseWaitAOF(call *cache.Call) *copiesWait {
 	local, isNumber := cache.ParseInt(call.Args[1])
 	wanted, counted := cache.ParseInt(call.Args[2])
@@ -65,14 +66,15 @@ func parseWaitAOF(call *cache.Call) *copiesWait {
 	return nil
 }
 
-// waitForDisksInScript is WAITAOF in a script, whose writes are on no disk before it ends.
+// waitForDisksInScript implements WAITAOF in a script. A script's writes are not on any disk until it ends, so both
+// counts are 0.
 func waitForDisksInScript(_ *Node, call *cache.Call) {
 	if w := parseWaitAOF(call); w != nil {
 		w.disks.append(call.Reply)
 	}
 }
 
-// waitForDisks: WAITAOF numlocal numreplicas timeout. A transaction never waits.
+// waitForDisks implements WAITAOF numlocal numreplicas timeout. In a transaction, it never blocks.
 func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 	n, w := a.node, parseWaitAOF(call)
 	if w == nil {
@@ -87,7 +89,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 		d.local = log != nil && n.Config().Fsync == config.FsyncAlways
 		d.append(call.Reply)
 		return
-	case c.sess.Relays() && log != nil: // many clients share its connection, so it has no wait of its own
+	case c.sess.Relays() && log != nil: // a forwarding connection is shared by many clients, so don't block it
 		reply := c.later()
 		a.syncLog(func(synced bool) {
 			d.local = synced
@@ -106,7 +108,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 	a.watchDisks(w)
 }
 
-// logSyncer returns the log of the node, or nil if it has none on a disk.
+// logSyncer returns the node's log, or nil if it has no log on disk.
 func (n *Node) logSyncer() (log LogSyncer) {
 	switch {
 	case n.Config().InMemory():
@@ -118,7 +120,8 @@ func (n *Node) logSyncer() (log LogSyncer) {
 	return log
 }
 
-// watchDisks syncs the log for a wait unless that is done, and ends the wait when its time is over. It repeats itself until then.
+// watchDisks syncs the local log for w unless that has been done, and ends the wait when it times out. It reschedules
+// itself until the wait is over.
 func (a *nodeActor) watchDisks(w *copiesWait) {
 	d, left := w.disks, w.until-a.node.sys.Elapsed()
 	switch {
@@ -138,7 +141,7 @@ func (a *nodeActor) watchDisks(w *copiesWait) {
 	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(again))
 }
 
-// endIfSynced ends a wait whose client has what it has asked for.
+// endIfSynced ends a wait if the client's requirements are met.
 func (a *nodeActor) endIfSynced(w *copiesWait) {
 	if d := w.disks; !a.isOver(w) && !d.syncing && !d.asking && (d.local || !d.needsLocal) {
 		w.end(d.append)
@@ -150,8 +153,8 @@ var (
 	syncedReply = []byte("*2\r\n:1\r\n")
 )
 
-// syncCopies asks the other nodes to sync their logs, after a number of them have got the writes. It is not known which ones these are, so
-// each node that fails counts as one of them.
+// syncCopies asks the other nodes to sync their logs, once some of them (copies) have received the writes. We do not
+// know which nodes those are, so each node that fails is assumed to be one of them.
 func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
 	n, d := a.node, w.disks
 	conclude := func() {
@@ -177,13 +180,13 @@ func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
 	})
 }
 
-// syncs has the functions that wait for a sync of the log: at most one for each client. The node actor owns it.
+// syncs holds the callbacks that are waiting for a log sync, at most one per client. It is owned by the node actor.
 type syncs struct {
 	running bool
-	next    []func(synced bool) // they share the sync after the running one, which may have begun before their writes
+	next    []func(synced bool) // wait for the next sync, as the running one may predate their writes
 }
 
-// syncLog syncs the log, and then calls done in a turn of the node actor.
+// syncLog syncs the log, and then calls done on the node actor.
 func (a *nodeActor) syncLog(done func(synced bool)) {
 	a.syncs.next = append(a.syncs.next, done)
 	a.beginSync()
@@ -208,11 +211,11 @@ func (a *nodeActor) beginSync() {
 	if log := a.node.logSyncer(); log != nil {
 		log.SyncLog(ended)
 	} else {
-		ended(false) // CONFIG SET has ended the log
+		ended(false) // CONFIG SET has turned the log off
 	}
 }
 
-// waitDiskCommands has the row of WAITAOF. It needs level 4, because the nodes send it to each other.
+// waitDiskCommands defines WAITAOF. It requires feature level 4, because nodes send it to each other.
 var waitDiskCommands = []command{
 	{run: waitForDisks, Command: cache.Command{Name: "waitaof", Categories: cache.CategoryConnection | cache.CategoryBlocking, Group: "generic", Since: "7.2.0", Level: 4,
 		Complexity: "O(1)", Syntax: "numlocal:integer numreplicas:integer timeout:integer", Tips: "request_policy:all_shards response_policy:agg_min",
