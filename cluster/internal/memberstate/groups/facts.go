@@ -73,7 +73,7 @@ func (f Facts) Settled(g raft.Group) bool { return f.list(g).settled }
 // arrived after since count, because the leader may have moved on after an earlier one.
 func (f Facts) MetaLeaderHas(version raft.Index, since time.Duration) bool {
 	list := &f.table.claimed[Meta]
-	heard := list.until - listTerm
+	heard := list.until - listTTL
 	return f.Now < list.until && heard > since && list.version == version
 }
 
@@ -95,7 +95,7 @@ func (f Facts) Needs(id raft.NodeID, version raft.Index) string {
 // list returns the last report from a group's leader, which may be this node.
 func (f Facts) list(g raft.Group) memberList {
 	if r := &f.Reports[g]; Leads(&r.View) {
-		return memberList{r.Config.Members, r.View.Version == r.View.Committed, f.Topology.Version, f.Now + listTerm}
+		return memberList{r.Config.Members, r.View.Version == r.View.Committed, f.Topology.Version, f.Now + listTTL}
 	}
 	return f.table.claimed[g]
 }

@@ -13,8 +13,8 @@ import (
 
 // How long a shard stays in its former leader's scope.
 const (
-	flushTerm = time.Minute
-	dumpTerm  = 10 * time.Minute // a backup takes longer, and deletes nothing
+	flushWindow = time.Minute
+	dumpWindow  = 10 * time.Minute // a backup takes longer, and deletes nothing
 )
 
 // masterTime records when this node was the master of a shard.
@@ -33,8 +33,8 @@ func (t *masterTime) note(master bool, now time.Duration) {
 }
 
 // within reports whether the node was the master at any time in the window before now.
-func (t *masterTime) within(term, now time.Duration) bool {
-	return t.lasts || t.ever && now-t.ended < term
+func (t *masterTime) within(window, now time.Duration) bool {
+	return t.lasts || t.ever && now-t.ended < window
 }
 
 // NoteScope records whether this node is currently a shard's master, and reports whether the shard is in scope for its
@@ -46,5 +46,5 @@ func (t *Table) NoteScope(shard int, self raft.NodeID, restarted bool, now time.
 	if restarted && (place.Wants(self) || own.Self != 0) {
 		master.ever = true
 	}
-	return master.within(flushTerm, now), master.within(dumpTerm, now)
+	return master.within(flushWindow, now), master.within(dumpWindow, now)
 }

@@ -18,7 +18,7 @@ type lead struct {
 }
 
 // ClaimTTL is how long a Claim is valid.
-const ClaimTerm = 300 * time.Millisecond
+const ClaimTTL = 300 * time.Millisecond
 
 // heard records that a node leads a group in a term, and reports whether that is new information.
 func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.Duration) (news bool) {
@@ -26,7 +26,7 @@ func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.
 		return false
 	}
 	news = l[g].node != node || l[g].term != term || now >= l[g].until
-	l[g] = lead{term, node, now + ClaimTerm}
+	l[g] = lead{term, node, now + ClaimTTL}
 	return news
 }
 

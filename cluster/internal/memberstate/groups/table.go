@@ -29,7 +29,7 @@ type memberList struct {
 }
 
 // listTTL is how long a memberList is valid.
-const listTerm = 3 * time.Second
+const listTTL = 3 * time.Second
 
 // NewTable returns the table for a cluster that was created with the given number of shards.
 func NewTable(shards int) Table {
@@ -113,7 +113,7 @@ func (t *Table) Hear(from raft.NodeID, c *Claim, version raft.Index, slack, now 
 	news = t.leaders.heard(c.Group, c.Term, from, now) || news
 	t.leaders.prolong(c.Group, c.Term, slack)
 	if len(c.Members) > 0 {
-		t.claimed[c.Group] = memberList{c.Members, c.Highest != 0, version, now + listTerm}
+		t.claimed[c.Group] = memberList{c.Members, c.Highest != 0, version, now + listTTL}
 	}
 	return news
 }

@@ -154,14 +154,14 @@ func (a *Announcer) observeLeaderless(f groups.Facts, nodes *neighbours.Table, s
 	if s.quorumLost || a.justResumed(f.Now) && a.pause >= longGap {
 		return
 	}
-	gap, patience := f.Now-s.lostAt, quorumTime
+	gap, timeout := f.Now-s.lostAt, quorumTime
 	if s.leader == (raft.NodeID{}) {
-		patience = startupTime
+		timeout = startupTime
 	} else if gap >= longGap && !s.leaderLost {
 		s.leaderLost = true
 		a.add(Change{Kind: LeaderLost, Previous: s.leader, Duration: gap}, shard, f.Now)
 	}
-	if gap < patience {
+	if gap < timeout {
 		return
 	}
 	all := voters(f, shard)

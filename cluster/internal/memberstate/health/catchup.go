@@ -12,7 +12,7 @@ import (
 )
 
 // maxLag is the longest that a ready node may be missing a committed entry, or waiting for its disk.
-const mostLag = 5 * time.Second
+const maxLag = 5 * time.Second
 
 // startLag replaces maxLag for a replica that has just started.
 const startLag = time.Second
@@ -53,7 +53,7 @@ func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	}
 	allowed := startLag
 	if c.current {
-		allowed = mostLag
+		allowed = maxLag
 	}
 	if follows && (now-c.goalAt >= allowed || p.Received > 0) {
 		c.current, c.behind = false, true
@@ -115,19 +115,19 @@ func (r *Readiness) servesAll(shard int) bool { return r.Replicated && shard == 
 // fallenBehind returns the reason why a previously ready node is now too slow, or "". A shard that is moving to this
 // node doesn't count, because neither clients nor a quorum wait for its learner.
 func (r *Readiness) fallenBehind(f *Facts) string {
-	if f.DiskWait >= mostLag {
+	if f.DiskWait >= maxLag {
 		return "the disk has not answered for " + f.DiskWait.Round(time.Second).String()
 	}
 	for _, s := range f.Shown.Present() {
 		if r.of(s).behind && (r.servesAll(s) || groups.Votes(&f.Reports[groups.Of(s)])) {
-			return lack(f.Reports, s)
+			return describeLag(f.Reports, s)
 		}
 	}
 	return ""
 }
 
 // describeLag describes a replica that is not current.
-func lack(reports groups.Reports, shard int) string {
+func describeLag(reports groups.Reports, shard int) string {
 	r := &reports[groups.Of(shard)]
 	switch p := &r.Progress; {
 	case p.Received > 0:

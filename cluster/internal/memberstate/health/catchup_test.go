@@ -29,7 +29,7 @@ func currentFollower() (*catchUp, *replica.Report) {
 func TestABusyFollowerStaysCurrentOnlyIfItKeepsPace(t *testing.T) {
 	for perSecond, want := range map[raft.Index]bool{100: true, 10: false} {
 		c, r := currentFollower()
-		for now := time.Second; now < 3*mostLag; now += time.Second {
+		for now := time.Second; now < 3*maxLag; now += time.Second {
 			r.Progress.Goal += 100
 			c.note(r, now)
 			r.View.Applied += perSecond

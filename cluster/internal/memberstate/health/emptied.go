@@ -15,7 +15,7 @@ type Emptied struct {
 }
 
 // emptiedTTL is how long a finding reports an emptied shard.
-const emptiedTerm = 10 * time.Minute
+const emptiedTTL = 10 * time.Minute
 
 // EmptiedBetween returns the shards that lose their keys between the known topology and the next one.
 func EmptiedBetween(known, next *topology.Topology) (shards []int) {
@@ -36,7 +36,7 @@ func (e *Emptied) With(known *topology.Topology, shards []int, now time.Duration
 		copy(until, e.until)
 	}
 	for _, s := range shards {
-		until[s] = now + emptiedTerm
+		until[s] = now + emptiedTTL
 	}
 	return &Emptied{until}
 }

@@ -118,7 +118,7 @@ func (r *Readiness) unprepared(f *Facts) string {
 		case v.Leader == 0:
 			return fmt.Sprintf("shard %d has no leader", s)
 		case !r.of(s).current || v.Loading:
-			return lack(f.Reports, s)
+			return describeLag(f.Reports, s)
 		}
 	}
 	if why := r.unconnected(f); why != "" {

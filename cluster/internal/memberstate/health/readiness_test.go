@@ -40,7 +40,7 @@ func TestAShardedNodeIsUnreadyWhileAVoterIsBehind(t *testing.T) {
 		report.Config.Members[0].Voter, report.Progress.Goal = voter, 9
 		r.Watch(n.Facts(), 0)
 		require.Empty(t, r.Obstacle(factsOf(n)))
-		n.Now += mostLag
+		n.Now += maxLag
 		r.Watch(n.Facts(), 0)
 		require.Equal(t, want, r.Obstacle(factsOf(n)))
 	}

@@ -56,6 +56,6 @@ func (f Facts) runsFirstLife(m *topology.Member) bool {
 		return f.Life == 1
 	}
 	n := f.Neighbours.Of(m.ID)
-	answers := n.Heard != 0 && n.Silence(f.Now) < groups.ClaimTerm
+	answers := n.Heard != 0 && n.Silence(f.Now) < groups.ClaimTTL
 	return m.Life == 1 && !n.Restarted() && answers
 }

@@ -16,9 +16,9 @@ const (
 	// TransferPeriod is the interval between leadership transfers, chosen so that each one finishes quickly.
 	TransferPeriod = 100 * time.Millisecond
 
-	outcomeTime = 2 * time.Second        // for the outcome of a step
-	retryPause  = 100 * time.Millisecond // the delay after a failed step
-	answerTime  = time.Second            // for the release of a replica
+	outcomeTimeout = 2 * time.Second        // for the outcome of a step
+	retryPause     = 100 * time.Millisecond // the delay after a failed step
+	answerTimeout  = time.Second            // for the release of a replica
 
 	// releaseTime is how long a node stops using a released replica. If the replica still exists after that, the node
 	// uses it again. The leader relies on a release for only half this time.
@@ -141,11 +141,11 @@ func (m *Mover) begin(f Facts, o Order) Order {
 		m.nextTransfer = f.Now + TransferPeriod
 	case state.needsRelease(f, &o):
 		state.requested = release{o.Replica, f.Now + releaseTime/2}
-		state.busyUntil = f.Now + answerTime
+		state.busyUntil = f.Now + answerTimeout
 		o.ReleaseFirst = true
 		return o
 	}
-	state.busyUntil = f.Now + outcomeTime
+	state.busyUntil = f.Now + outcomeTimeout
 	return o
 }
 

@@ -17,8 +17,8 @@ import (
 // the members which shards are waiting.
 
 const (
-	surveyTerm = time.Second                 // how long a survey is valid
-	noticeTerm = 2*surveyTerm + 2*answerTime // how long a Notice is valid; outlasts one missed survey
+	surveyTTL = time.Second                   // how long a survey is valid
+	noticeTTL = 2*surveyTTL + 2*answerTimeout // how long a Notice is valid; outlasts one missed survey
 )
 
 // Measures is a member's reply to a survey. It is sent as JSON.
@@ -49,7 +49,7 @@ type Survey struct {
 func NewSurvey(f groups.Facts, version raft.Index, answers map[raft.NodeID]Measures, complete bool) Survey {
 	s := Survey{
 		Complete: complete, Hazards: map[int][]string{}, Examples: map[int]string{},
-		limits: map[raft.NodeID]int64{}, version: version, until: f.Now + surveyTerm,
+		limits: map[raft.NodeID]int64{}, version: version, until: f.Now + surveyTTL,
 	}
 	for id, m := range answers {
 		s.limits[id] = m.Limit
@@ -122,7 +122,7 @@ type Notice struct {
 }
 
 // NewNotice returns a notice that is valid from now.
-func NewNotice(text string, now time.Duration) Notice { return Notice{text, now + noticeTerm} }
+func NewNotice(text string, now time.Duration) Notice { return Notice{text, now + noticeTTL} }
 
 // At returns the text, or "" if the notice has expired.
 func (n Notice) At(now time.Duration) string {

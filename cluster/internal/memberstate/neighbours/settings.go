@@ -14,7 +14,7 @@ import (
 
 const (
 	settingsPeriod = 3 * time.Second    // how often a node sends its settings
-	heardTerm      = 3 * settingsPeriod // how long received settings stay valid
+	settingsTTL    = 3 * settingsPeriod // how long received settings stay valid
 )
 
 // heardSettings holds the last values that another node sent.
@@ -26,7 +26,7 @@ type heardSettings struct {
 // HearSettings records the settings of a known node.
 func (t *Table) HearSettings(from raft.NodeID, values settings.Values, now time.Duration) {
 	if n := t.known[from]; n != nil {
-		n.settings = heardSettings{values, now + heardTerm}
+		n.settings = heardSettings{values, now + settingsTTL}
 	}
 }
 

@@ -45,7 +45,7 @@ const (
 	CallAfter = 400 * time.Millisecond
 
 	// pulseTTL is how long the clock and the origins hash in a pulse stay valid.
-	pulseTerm = 5 * time.Second
+	pulseTTL = 5 * time.Second
 )
 
 // Silence returns the time since the node's last pulse, minus any slack that the pulse announced.
@@ -55,7 +55,7 @@ func (n *Neighbour) Silence(now time.Duration) time.Duration { return max(0, now
 func (n *Neighbour) Restarted() bool { return n.life > 1 }
 
 func (n *Neighbour) heardLately(now time.Duration) bool {
-	return n.Heard != 0 && now < n.Heard+pulseTerm
+	return n.Heard != 0 && now < n.Heard+pulseTTL
 }
 
 // Of returns a node's record, creating it if necessary.
@@ -110,12 +110,12 @@ func (t *Table) AppendClocks(dst []time.Duration, now time.Duration) []time.Dura
 
 // Answering returns the addresses of the other members that are connected and have been silent for less than timeout,
 // and the number of other members that are not.
-func (t *Table) Answering(f groups.Facts, patience time.Duration) (addresses []string, absent int) {
+func (t *Table) Answering(f groups.Facts, timeout time.Duration) (addresses []string, absent int) {
 	for _, m := range f.Topology.Members {
 		if m.ID == f.Self {
 			continue
 		}
-		if n := t.Of(m.ID); n.Linked && n.Silence(f.Now) < patience {
+		if n := t.Of(m.ID); n.Linked && n.Silence(f.Now) < timeout {
 			addresses = append(addresses, m.Peer)
 		} else {
 			absent++
@@ -126,7 +126,7 @@ func (t *Table) Answering(f groups.Facts, patience time.Duration) (addresses []s
 
 // Audience returns the nodes that receive the messages published by this node's clients. removed says whether the
 // cluster has removed this node, and timeout is as in Answering.
-func (t *Table) Audience(f groups.Facts, removed bool, patience time.Duration) broadcast.Audience {
+func (t *Table) Audience(f groups.Facts, removed bool, timeout time.Duration) broadcast.Audience {
 	all := broadcast.Audience{Self: f.Self, Member: f.IsMember() && !removed, Removed: removed}
 	for _, m := range f.Topology.Members {
 		switch {
@@ -135,7 +135,7 @@ func (t *Table) Audience(f groups.Facts, removed bool, patience time.Duration) b
 		case m.ID != f.Self:
 			p, n := broadcast.Peer{ID: m.ID}, t.Of(m.ID)
 			if n.Linked {
-				p.Link, p.Heard = n.links, n.Silence(f.Now) < patience
+				p.Link, p.Heard = n.links, n.Silence(f.Now) < timeout
 			}
 			all.Peers = append(all.Peers, p)
 		}

@@ -4,11 +4,11 @@ import "time"
 
 // Governor decides how many processors to use. The zero value uses all of them.
 type Governor struct {
-	one  bool
-	now  time.Duration // the time of the last Update
-	used time.Duration // CPU time used as of the last Update
-	calm time.Duration // since when one processor would have been enough; 0 while busy
-	rest time.Duration // how long the calm must last; doubles each time one processor proves too little
+	one        bool
+	now        time.Duration // the time of the last Update
+	used       time.Duration // CPU time used as of the last Update
+	calm       time.Duration // since when one processor would have been enough; 0 while busy
+	calmNeeded time.Duration // how long the calm must last; doubles each time one processor proves too little
 }
 
 const (
@@ -16,8 +16,8 @@ const (
 	// several processors, so a member that switches to one doesn't switch straight back.
 	busyLoad = 0.7
 
-	leastCalm = time.Second
-	mostCalm  = time.Minute
+	minCalm = time.Second
+	maxCalm = time.Minute
 )
 
 // Update reports whether the member should use only one processor from now on, and whether that is a change. used is
@@ -30,15 +30,15 @@ func (g *Governor) Update(now, used time.Duration, strained bool) (one, changed 
 	switch {
 	case g.one && busy:
 		g.one = false
-		g.rest = min(2*g.rest, mostCalm)
+		g.calmNeeded = min(2*g.calmNeeded, maxCalm)
 	case g.one:
 	case busy:
 		g.calm = 0
 	case g.calm == 0:
 		g.calm = now
-	case now-g.calm >= max(g.rest, leastCalm):
+	case now-g.calm >= max(g.calmNeeded, minCalm):
 		g.one, g.calm = true, 0
-		g.rest = max(g.rest, leastCalm)
+		g.calmNeeded = max(g.calmNeeded, minCalm)
 	}
 	return g.one, g.one != before
 }

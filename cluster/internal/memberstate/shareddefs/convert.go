@@ -53,7 +53,7 @@ func OfIndexes(set *indexset.Set) *topology.Texts {
 
 // UpdateIndexes returns the index definitions in next, and an error for each one that this release cannot parse. It
 // reuses the definitions in set that have not changed.
-func UpdateIndexes(set *indexset.Set, next *topology.Texts) (_ *indexset.Set, faults []error) {
+func UpdateIndexes(set *indexset.Set, next *topology.Texts) (_ *indexset.Set, errs []error) {
 	for _, c := range next.Since(OfIndexes(set)) {
 		if rest, err := set.Without(c.Name); err == nil {
 			set = rest
@@ -63,10 +63,10 @@ func UpdateIndexes(set *indexset.Set, next *topology.Texts) (_ *indexset.Set, fa
 		}
 		more, err := set.WithText([]byte(c.Body))
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			continue
 		}
 		set = more
 	}
-	return set, faults
+	return set, errs
 }

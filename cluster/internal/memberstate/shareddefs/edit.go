@@ -10,7 +10,7 @@ import (
 )
 
 // editTimeout is how long a change may go without progress before it fails.
-const editTime = 5 * time.Second
+const editTimeout = 5 * time.Second
 
 // Queue holds this node's pending changes, at most one per client. Only the first is in progress.
 type Queue struct{ edits []*Edit }
@@ -73,7 +73,7 @@ type Outcome struct {
 
 // Add appends a change, and reports whether it is first in the queue.
 func (q *Queue) Add(e *Edit, now time.Duration) (first bool) {
-	e.until = now + editTime
+	e.until = now + editTimeout
 	q.edits = append(q.edits, e)
 	return len(q.edits) == 1
 }
@@ -172,7 +172,7 @@ func (q *Queue) Proposed(e *Edit, o Outcome, now time.Duration) Step {
 // complete returns the step for a change that has taken effect.
 func (q *Queue) complete(version raft.Index, now time.Duration) Step {
 	for _, waiting := range q.edits {
-		waiting.until = max(waiting.until, now+editTime) // the cluster is working, so don't time out a long queue
+		waiting.until = max(waiting.until, now+editTimeout) // the cluster is working, so don't time out a long queue
 	}
 	return Step{Action: Complete, Version: version}
 }

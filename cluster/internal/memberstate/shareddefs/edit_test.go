@@ -30,7 +30,7 @@ func unanswered(t *testing.T) (*Queue, *Edit, *topology.Entry) {
 func TestAnUnansweredEntryIsRepeatedUnchanged(t *testing.T) {
 	q, e, entry := unanswered(t)
 	assert.Same(t, entry, q.Next(e, at(9, 0)).Entry, "a snapshot may have brought its effect")
-	assert.ErrorContains(t, q.Next(e, at(9, editTime)).Err, "UNKNOWN")
+	assert.ErrorContains(t, q.Next(e, at(9, editTimeout)).Err, "UNKNOWN")
 }
 
 func TestTheLogDecidesAnUnansweredEntry(t *testing.T) {
