@@ -1,4 +1,5 @@
-// Package driver implements origin.Origin on top of database connections. It queues loads and stores, pools the
+// Package driver implements origin.Origin on top of database connections. An origin is a data source behind the cache:
+// a load reads a key's value from it, and a store writes changes to it. The package queues loads and stores, pools the
 // connections of origins that have the same URL, and replaces dead ones. Each database driver supplies a [Dialer] and a
 // [Conn].
 //

@@ -14,8 +14,11 @@ import (
 	"duva/config"
 )
 
-// Feed follows the changes of one database. Origins share a feed if they follow the same URL by the same method. Each
-// Redis origin has its own feed, because the feed's connection also carries that origin's stores.
+// Feed follows the changes of one database, so that the affected keys can be invalidated. Origins share a feed if they
+// follow the same URL by the same method. Each Redis origin has its own feed, because the feed's connection also
+// carries that origin's stores.
+//
+// A feed also serves barriers, which are requests to wait until all earlier changes have been reported.
 type Feed struct {
 	Origins []*Origin // constant after the first call to Origin.Follow
 
@@ -29,8 +32,8 @@ type Feed struct {
 	mu        sync.Mutex
 	open      int                         // number of origins not yet closed
 	followers map[*Origin]origin.Follower // set by Origin.Follow, removed by Origin.Close
-	relaying  bool                        // Relay is running, and will complete the waiters
-	waiters   []changes.Waiter            // not yet taken by the relay; bounded by freshness.Barriers
+	relaying  bool                        // Relay is running and will complete the waiters
+	waiters   []changes.Waiter            // barriers that Relay has not taken yet; bounded by freshness.Barriers
 	barrier   func(done func(error))      // see DivertBarriers
 }
 
@@ -93,7 +96,8 @@ func (f *Feed) run() {
 	for f.running.Err() == nil {
 		c, err := f.dial()
 		if err == nil {
-			if server != "" && server != serverOf(c) { // move the pools even if the new server can't be followed
+			// Replace the pooled connections now, even if the new server can't be followed.
+			if server != "" && server != serverOf(c) {
 				f.replaceConnections()
 			}
 			server = serverOf(c)

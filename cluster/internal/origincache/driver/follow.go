@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	PingPeriod     = 2 * time.Second // an idle connection is pinged after one period, and is dead after two
-	reconnectDelay = time.Second     // before a feed reconnects
+	// An idle connection is pinged after PingPeriod, and counts as dead if it stays silent for another one.
+	PingPeriod     = 2 * time.Second
+	reconnectDelay = time.Second // pause before a feed reconnects
 )
 
 // Await calls an asynchronous origin.Follower method, and waits for it to call done.

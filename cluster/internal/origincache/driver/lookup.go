@@ -18,7 +18,7 @@ const (
 // These limits keep one Source.Lookup within the socket buffers, so a driver can send all its rows before reading.
 const (
 	maxLookupRows  = 64
-	maxLookupBytes = 8 << 10 // unless there is only one row
+	maxLookupBytes = 8 << 10 // a single row may exceed this
 )
 
 // lookUp runs d's query for the changed rows, and returns the wildcard values of each affected key. all means that any

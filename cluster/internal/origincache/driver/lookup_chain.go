@@ -13,8 +13,9 @@ import (
 // keys.
 const recursiveLinks = 32
 
-// chain estimates the longest path of joins (links) from a changed row to a key. It bounds the number of barriers in
-// one ORIGIN SYNC, which may need an extra barrier for each link; see syncLookups.
+// chain estimates the longest path of joins (links) from a changed row to a key. It bounds the number of barriers
+// (waits for earlier changes to be reported) in one ORIGIN SYNC, which may need an extra barrier for each link; see
+// syncLookups.
 type chain struct {
 	links     int
 	recursive bool // the path may have more links

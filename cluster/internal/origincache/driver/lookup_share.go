@@ -12,8 +12,9 @@ import (
 	"duva/config"
 )
 
-// A node waits up to shareTimeout for another node's lookup results. Then it runs the queries itself, and doesn't wait
-// again for shareBackoff, so that a runner that lags or isn't following barely delays the others.
+// A lookup is a query that finds the keys affected by a changed row. One node, the runner, sends its results to the
+// others. A node waits up to shareTimeout for them. Then it runs the queries itself and doesn't wait again for
+// shareBackoff, so that a runner that lags or isn't following barely delays the others.
 const (
 	shareTimeout = LookupTimeout / 2
 	shareBackoff = 5 * time.Second
@@ -105,7 +106,8 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	for _, id := range missing {
 		rows = append(rows, named[id])
 	}
-	stars, all, err = r.lookUp(d, rows) // even with no rows, so that syncLookups counts shared results
+	// Call lookUp even with no rows, so that syncLookups notices the use of shared results.
+	stars, all, err = r.lookUp(d, rows)
 	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Stars: stars, All: all}
 	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MaxBytes {
 		x.peers.Send(own)

@@ -19,7 +19,7 @@ const (
 	maxBatchBytes = 32 << 10
 
 	maxAge    = 10 * time.Minute // connections are then replaced, to pick up new columns and addresses
-	dialPause = time.Second      // after the server refuses an additional connection
+	dialPause = time.Second      // pause after the server refuses an additional connection
 )
 
 // pool holds the connections to one database, shared by all origins with its URL.

@@ -10,7 +10,8 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// Probes of an address are maxProbePause apart, or as little as minProbePause if a barrier wants one.
+// Probes of an address are maxProbePause apart, or as little as minProbePause if a barrier (see Feed) is waiting for
+// one.
 const (
 	minProbePause = 250 * time.Millisecond
 	maxProbePause = 2 * time.Second

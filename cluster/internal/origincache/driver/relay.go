@@ -16,8 +16,8 @@ const (
 	allOrigins  = ^changes.OriginSet(0)
 	guardPeriod = time.Second
 
-	// gatherTime is the pause between batches while no barrier token is in flight. Batching commits saves work, in the
-	// database too.
+	// gatherTime is the pause between batches while no barrier token (see Source.Mark) is in flight. Batching commits
+	// saves work, in the database too.
 	gatherTime     = 5 * time.Millisecond
 	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
 
@@ -104,7 +104,7 @@ func (r *relay) read() {
 			case <-r.hurry:
 			case <-time.After(gather):
 			}
-		case time.Since(rings) >= 0: // let them accumulate in the queue
+		case time.Since(rings) >= 0: // let the commits accumulate in the queue
 			pause := max(0, gather-time.Since(rings))
 			rings = time.Now().Add(pause)
 			alarm.Reset(pause)

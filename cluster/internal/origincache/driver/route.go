@@ -12,7 +12,8 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// A barrier accepts a probe that began at most this long before it.
+// A barrier (see Feed) only succeeds after a recent probe of the server's address. These are the probe's maximum ages,
+// from its start to the barrier's, for Sync and CatchUp.
 const (
 	syncWindow    = 2 * minProbePause
 	catchUpWindow = 2 * maxProbePause
@@ -38,8 +39,8 @@ func serverOf(c Conn) string {
 type Primary struct {
 	Server string // see Located
 
-	// HasStandby reports whether the connection leads to one of the server's standbys, and the origin's loads wait
-	// there for reported changes to be replayed. It may be nil.
+	// HasStandby reports whether the connection leads to one of the server's standbys, and whether the origin's loads
+	// wait there until reported changes have been replayed. It may be nil.
 	HasStandby func(*Origin, Conn) bool
 
 	// TooManyConns reports whether a Dialer's error means that the server has reached its connection limit.
@@ -78,8 +79,8 @@ func (p *Primary) probe(o *Origin, dial Dialer) error {
 // former primary, so only new connections reveal that an address has moved.
 //
 //   - If the feed's address leads elsewhere, the relay ends, and the feed follows the new server.
-//   - If an origin's own address or one of its pooled connections does, the origin gets a Status.Err. When that
-//     clears, all its keys are invalidated.
+//   - If an origin's own address or one of its pooled connections leads elsewhere, the origin gets a Status.Err. When
+//     that clears, all its keys are invalidated.
 //   - If an address is unreachable, only the barriers fail.
 type route struct {
 	Source
@@ -115,7 +116,7 @@ func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 	}
 	f.route.Store(r)
 	err := f.Relay(r)
-	f.Lost(err) // now, because closing the connections may take a while
+	f.Lost(err) // report it now, because closing the connections may take a while
 	return err
 }
 

@@ -15,8 +15,8 @@ type Source interface {
 	// Visible returns a function that reports whether the commit with a given ID is now visible to loads.
 	Visible() (func(id uint64) bool, error)
 
-	// Mark commits a barrier token, which Read later returns after all earlier commits. If the database refuses, only
-	// the barriers fail.
+	// Mark commits a barrier token: a unique string that Read later returns, after all earlier commits. If the database
+	// refuses, only the callers that are waiting on a barrier fail, and the relay continues.
 	Mark(token string) (refused, err error)
 
 	// Flushed returns the position up to which the database's log is on disk, or 0 if commits have no positions.

@@ -10,8 +10,9 @@ import (
 	"duva/cluster/origin"
 )
 
-// spellings holds the state that an origin's loads and feed share about rows with several keys; see package
-// keyvariants.
+// spellings holds the state that an origin's loads and feed share about rows with several keys, as under a
+// case-insensitive collation. A key is regular if it can be derived from the row, such as ann or ANN, and irregular if
+// it has to be remembered, such as Ann. See package keyvariants.
 type spellings struct {
 	schema atomic.Pointer[keySchema] // nil until SetSpelling is called
 
