@@ -44,7 +44,8 @@ func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Re
 	if a.TranslateErr != nil {
 		r.Remark = a.TranslateErr.Error()
 	}
-	// A dependency on a table that the query doesn't read directly shows that the user has allowed for its functions.
+	// A dependency on a table that the query doesn't read directly suggests that the user has already accounted for the
+	// functions that it calls, so no warning is needed.
 	covered := slices.ContainsFunc(explicit, func(x Explicit) bool { return !slices.Contains(a.Tables, x.Table) })
 	if len(a.Unfollowed) > 0 && !covered {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the query may read tables without depends through %s",

@@ -54,7 +54,8 @@ func isExact(routes []*route, table string) bool {
 	return !slices.ContainsFunc(routes, func(r *route) bool { return r.Table == table && r.columns == nil })
 }
 
-// routes returns a route for each scan. It starts with the roots, and then greedily adds the heaviest link.
+// routes returns a route for each scan. It starts with the roots, which are the scans whose columns equal the
+// parameters, and then greedily adds the link with the highest weight.
 func (n *Node) routes(stars int) []*route {
 	all := n.appendScans(nil, nil)
 	offers := map[*route]link{} // best link so far for each scan without a route
@@ -125,7 +126,8 @@ func (r *route) paramColumns(stars int) (columns []Column) {
 
 // linkTo returns the link from r to parent, which must have a route. The weight is 0 if they are not joined.
 func (r *route) linkTo(parent *route) link {
-	const paramWeight, joinWeight = 1, 100 // one of several parameters, such as a tenant, matches many rows
+	// A match on only one of several parameters, such as a tenant ID, is much less selective than a join.
+	const paramWeight, joinWeight = 1, 100
 	l := link{parent: parent}
 	if slices.ContainsFunc(parent.columns, func(c Column) bool { return !c.Searchable }) {
 		return l
