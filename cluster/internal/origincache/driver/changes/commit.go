@@ -43,7 +43,7 @@ func (c Change) bytes() (n int) {
 type Commit struct {
 	ID    uint64 // transaction ID, or 0 if the commit is known to be visible
 	End   uint64 // log position after the commit, or 0 if unknown
-	Token string // barrier token, possibly another node's
+	Token string // barrier token (see Waiter), possibly another node's
 	Stamp uint64 // copied by Add to each new change
 
 	// Version is the schema version (driver.Status.Version) that the rows were decoded with, or 0 if none was needed.

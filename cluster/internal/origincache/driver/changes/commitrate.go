@@ -9,11 +9,11 @@ const (
 )
 
 // CommitRate decides when commits should wait for larger batches. Each batch costs the database a query, and the cache
-// a round of deletions, so small batches are wasteful if the database commits thousands of times a second. At a lower
-// rate they keep the lag short. The zero value has seen no commits.
+// a round of deletions, so small batches are wasteful if the database commits thousands of times a second. At lower
+// rates, small batches keep the lag short. The zero value has seen no commits.
 type CommitRate struct {
 	since   time.Time
-	commits int       // counted since that time
+	commits int       // commits in the period that began at since
 	until   time.Time // the database counts as busy until then
 }
 

@@ -6,7 +6,8 @@ import (
 )
 
 // Probes holds the result of the latest probe, which checks that an address leads to the followed server, and the
-// barriers that wait for a newer one. The callers bound the number of barriers. The zero value has no result yet.
+// barriers (see Waiter) that are waiting for a newer probe. The callers bound the number of barriers. The zero value
+// has no result yet.
 type Probes struct {
 	began   time.Time
 	result  error
