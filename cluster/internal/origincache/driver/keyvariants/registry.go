@@ -14,7 +14,8 @@ const (
 	maxAlike = 16
 )
 
-// Registry holds an origin's irregular keys that may be in the cache. The zero value is empty.
+// Registry holds an origin's irregular keys that may be in the cache: spellings such as Ann, which a Rule cannot derive
+// from a row. The zero value is empty.
 type Registry struct {
 	alike      map[string][]string // keys by their folded form; see fold
 	unfoldable map[string]bool     // keys that every change must invalidate

@@ -12,7 +12,8 @@ import (
 const (
 	uuidBytes = 16
 
-	// maxSpellings limits the regular keys of one row. Beyond it, Spell gives up.
+	// maxSpellings limits the regular keys of one row, which are the common spellings that Spell enumerates. Beyond it,
+	// Spell gives up.
 	maxSpellings = 256
 )
 
