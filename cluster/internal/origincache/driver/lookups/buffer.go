@@ -9,7 +9,7 @@ import "cmp"
 // value is empty.
 type Buffer struct {
 	recent, older map[ID]*Result
-	bytes         int // added to recent
+	bytes         int // size of the results added to recent
 }
 
 // Add adds r, which must not be modified afterwards.
