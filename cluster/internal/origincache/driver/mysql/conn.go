@@ -79,7 +79,7 @@ func (c *conn) prepare(deadline time.Time, sql string, parameters int) (s *mywir
 		}
 		if s, err = c.replies.Statement(order); err != nil {
 			if s != nil {
-				_ = c.command(s.Close(), deadline) // the next request notices a failure
+				_ = c.command(s.Close(), deadline) // if this fails, so will the next request
 			}
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (c *conn) keepStatements(n int, deadline time.Time) {
 	for sql, s := range c.statements {
 		if len(c.statements) > n {
 			delete(c.statements, sql)
-			_ = c.command(s.Close(), deadline) // the next request notices a failure
+			_ = c.command(s.Close(), deadline) // if this fails, so will the next request
 		}
 	}
 }

@@ -35,8 +35,8 @@ type describedOrigin struct {
 // now returns the server's current time, which determines when rows expire.
 func (d *describedOrigin) now() time.Time { return d.serverTime.Add(time.Since(d.read)) }
 
-// ageFor returns the maximum age of a description for batch. A description that rules out a key must be newer than that
-// load, because a migration may have changed the key's type. d may be nil.
+// ageFor returns the maximum age of a description for batch. If d says that a key cannot exist, d must have been read
+// after that key's load was requested, because a migration may have changed the key's type. d may be nil.
 func (d *describedOrigin) ageFor(batch []*driver.Load) time.Duration {
 	for _, load := range batch {
 		if d != nil && d.read.Before(load.RequestedAt()) && !d.MayExist(load.Key.Stars) {
@@ -86,13 +86,14 @@ func (c *conn) describe(o *driver.Origin, age time.Duration, deadline time.Time)
 
 func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "MariaDB") }
 
-// findRepeated sets d.Repeated, leaving out the wildcards that the query compares only with numbers. That takes several
-// statements, so it isn't called until a result is in doubt.
+// findRepeated sets d.Repeated to the wildcards that the query uses more than once, except those that it compares only
+// with numbers. That takes several statements, so it isn't called until a load raises a warning.
 func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err error) {
 	var stars, numeric []int
 	query := binlogcheck.ExpandLists(settings.Get)
 	for i := range strings.Count(settings.Pattern, "*") {
-		// In an unexpanded IN list, MySQL may also coerce strings to numbers, so any string would match the first row.
+		// An IN list that ExpandLists left alone counts as several uses only with MariaDB. MySQL may coerce the list's
+		// strings to numbers too, so any string would match the first row.
 		if binlogcheck.Uses(query, i, c.isMariaDB()) > 1 {
 			stars = append(stars, i)
 		}

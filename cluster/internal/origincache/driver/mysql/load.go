@@ -67,9 +67,9 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	return append(again, rest...), err
 }
 
-// loadTogether loads several rows of a table per query, because the server sends each reply separately, which costs
-// both sides more than a row does. It returns the unfinished loads. These include the loads of any query that failed or
-// raised a warning, since only separate queries show which key caused it.
+// loadTogether loads several rows of a table per query. The server sends each query's reply separately, so an extra
+// query costs both sides more than an extra row. It returns the unfinished loads. These include the loads of any query
+// that failed or raised a warning, since only separate queries show which key caused it.
 func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest []*driver.Load, err error) {
 	var groups [][]*driver.Load
 	var requests []mytable.Request

@@ -100,7 +100,7 @@ type session struct {
 	broken   error
 }
 
-// run is a mytable.Session.
+// run implements mytable.Session.
 func (s *session) run(requests ...mytable.Request) (results []mywire.Result, refusal error) {
 	for len(results) < len(requests) && refusal == nil {
 		if s.broken != nil {

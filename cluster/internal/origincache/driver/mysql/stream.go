@@ -38,7 +38,7 @@ type stream struct {
 }
 
 // startStream requests the binlog starting at from. A new reader evicts any other with the same UUID (MySQL) or server
-// ID (MariaDB), so our ID is random, and higher than IDs based on counters or IPv4 addresses.
+// ID (MariaDB), so we pick a random ID that is higher than IDs based on counters or IPv4 addresses.
 func (c *conn) startStream(from place) (*stream, error) {
 	deadline := time.Now().Add(outbound.ConnectTime)
 	if err := c.exec(deadline, streamSettings); err != nil {
@@ -57,7 +57,8 @@ func (s *stream) interrupt() {
 	_ = s.SetReadDeadline(outbound.Past)
 }
 
-// read waits for input, and returns the transactions that end in it. The result more is as for driver.Source.Read.
+// read waits for input, and returns the transactions that end in it. more has the same meaning as in
+// driver.Source.Read.
 func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction, more bool, err error) {
 	if err := s.Until(s.heard.Add(silenceTimeout)); err != nil || s.interrupted.Swap(false) {
 		return nil, false, err
