@@ -32,7 +32,8 @@ const (
 	headerBytes = 19
 	allOrigins  = ^changes.OriginSet(0)
 
-	// Limits on the prepared XA transactions whose changes we remember. Committing any other invalidates all keys.
+	// Limits on the prepared XA transactions whose changes we remember. Committing one that we don't remember
+	// invalidates all keys.
 	maxPrepared      = 1024
 	maxPreparedBytes = 64 << 10 // binlog size of one transaction
 
@@ -75,7 +76,7 @@ type Decoder struct {
 type openTransaction struct {
 	Transaction
 	start          uint64
-	multiStatement bool   // it doesn't end with its first statement
+	multiStatement bool   // the transaction continues after its first statement
 	branch         string // the XID from its XA END
 	mapped         map[uint64]*mappedTable
 }
@@ -85,8 +86,8 @@ func NewDecoder(position uint64) *Decoder {
 	return &Decoder{position: position, prepared: map[string]changes.Commit{}}
 }
 
-// Decode decodes the next event, or the first part of a large one. The result has an End unless a transaction is still
-// open.
+// Decode decodes the next event, or the first part of a large one. The result's End is 0 while a transaction is still
+// open, and for a heartbeat or rotate event.
 func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	if len(event) < headerBytes+crc32.Size && (d.checksums || len(event) < headerBytes) {
 		return Transaction{}, fmt.Errorf("an event of the binlog has only %d bytes", len(event))
@@ -241,7 +242,7 @@ func (d *Decoder) prepare() {
 	t.Commit = changes.Commit{}
 }
 
-// statement is extend for a query event.
+// statement adds a query event to the open transaction, and reports whether it is the last one.
 func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 	f.Take(8) // thread ID and execution time
 	length := f.Little(1)

@@ -10,7 +10,7 @@ import (
 // Tables says which tables and columns each origin watches. It is immutable.
 type Tables struct {
 	Version uint64           // see changes.Commit
-	Watches map[Name][]Watch // by Name.Folded
+	Watches map[Name][]Watch // keyed by Name.Folded
 }
 
 // Name is the name of a table.
