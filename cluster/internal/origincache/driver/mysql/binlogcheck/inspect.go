@@ -16,12 +16,12 @@ import (
 // changes.
 type Description struct {
 	Watches     map[binlog.Name][]binlog.Watch // as in binlog.Tables
-	Fingerprint string                         // changes with the definitions of its tables, views and functions
+	Fingerprint string                         // changes whenever a table, view or function is redefined
 	Views       string                         // the definitions of those views
-	Err         error                          // why the binlog omits some of its changes
+	Err         error                          // why the binlog omits some of the origin's changes
 	Spelling    keyvariants.Rule
 
-	unwatchedParents bool // foreign keys cascade into its tables, and the binlog includes those rows
+	unwatchedParents bool // foreign keys cascade into the origin's tables, and the binlog includes those rows
 }
 
 // Inspector inspects the origins of one database.

@@ -16,7 +16,7 @@ import (
 // keyType describes a column that a dependency uses for a key's wildcard. The zero value stands for a number or a time.
 type keyType struct {
 	collation string // "binary" for bytes
-	uuid      bool   // its text is hexadecimal, like that of the UUID type
+	uuid      bool   // values are written in hexadecimal, as UUIDs are
 }
 
 // neutralCollation matches the collations in which equal strings of printable ASCII differ only in case and trailing
@@ -121,8 +121,8 @@ var conversions = map[string]keyvariants.Variants{
 	"UNHEX": keyvariants.Hex, "UUID_TO_BIN": keyvariants.Hex, "REPLACE": keyvariants.Hex,
 }
 
-// These match conversions between bytes and hex digits anywhere, because a query or view may convert the column instead
-// of the parameter.
+// These patterns match conversions between bytes and hex digits anywhere in the SQL, because a query or view may
+// convert the column instead of the parameter.
 var (
 	decodes = regexp.MustCompile(`(?i)\b((un)?hex|uuid_to_bin|bin_to_uuid)\s*\(|(\bas|,)\s*uuid\s*\)`)
 	swaps   = regexp.MustCompile(`(?i)\b(uuid_to_bin|bin_to_uuid)\s*\([^)]*[(,]`)
@@ -132,7 +132,7 @@ var (
 func (in *inspection) variantsOf(k keyType, query, parameter string) (variants keyvariants.Variants, err error) {
 	unknown := func(function string) bool {
 		_, known := conversions[function]
-		return !known || function == "UUID_TO_BIN" && in.Server.MariaDB() // there, it is user-defined
+		return !known || function == "UUID_TO_BIN" && in.Server.MariaDB() // MariaDB has no built-in UUID_TO_BIN
 	}
 	uses := callsAround(query, parameter)
 	plain := slices.DeleteFunc(slices.Clone(uses), func(use []string) bool { return slices.ContainsFunc(use, unknown) })
