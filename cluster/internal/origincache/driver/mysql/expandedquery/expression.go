@@ -123,8 +123,8 @@ func (s *scope) term(p phrase) autodepends.Term {
 	return autodepends.Term{}
 }
 
-// decoded translates UNHEX or UUID_TO_BIN of a parameter, with or without removing dashes first. The result's Name
-// distinguishes it from other forms of that parameter.
+// decoded translates UNHEX or UUID_TO_BIN applied to a parameter, whether or not its dashes are removed first. The
+// result's Name distinguishes it from other forms of that parameter.
 func (s *scope) decoded(function string, arguments phrase) autodepends.Term {
 	digits, order := arguments.until(",")
 	if digits.matches("replace", "(") {

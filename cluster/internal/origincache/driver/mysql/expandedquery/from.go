@@ -77,7 +77,7 @@ func (s *scope) unqualified(name string) source {
 		return s.relation("", name)
 	case len(s.find("", name)) > 0: // ambiguous: the server may have omitted a table's schema
 		return s.fail()
-	case len(at.with) == 1: // a recursive query reads itself
+	case len(at.with) == 1: // a recursive query refers to itself
 		return source{Query: autodepends.Opaque()}
 	}
 	body := at.with[len(at.with)-1].inner

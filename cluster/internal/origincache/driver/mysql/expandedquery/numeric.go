@@ -19,7 +19,8 @@ func (s *scope) comparison(p phrase, signs ...string) (param int) {
 	return 0
 }
 
-// noteComparisons records each such comparison among the AND and OR operands of the condition p.
+// noteComparisons records in s.compared each AND or OR operand of the condition p that compares a parameter with a
+// numeric or time column.
 func (s *scope) noteComparisons(p phrase) {
 	for _, operand := range p.bare().split("and", "or") {
 		if param := s.comparison(operand, "<", "=", ">"); param > 0 {
@@ -40,7 +41,8 @@ func (s *scope) boundBy(p phrase) (params []int) {
 	return params
 }
 
-// numericParams returns the parameters in bound, plus those that the query compares only with numbers or times.
+// numericParams returns the parameters in bound (see boundBy), plus those that the query compares only with numbers or
+// times.
 func (t *translation) numericParams(words []string, bound []int) []int {
 	others := map[int]int{} // per parameter, the uses that are not such a comparison
 	for _, word := range words {

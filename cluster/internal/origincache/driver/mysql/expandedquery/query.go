@@ -37,7 +37,8 @@ type Schema struct {
 	Relations []Relation
 	KeyKinds  map[string]bool // column kinds whose values can be mapped to keys
 
-	// MariaDB names a merged view in FROM, but names that view's tables in expressions.
+	// MariaDB is set if the server is MariaDB, whose expanded form names a merged view in FROM, but that view's tables
+	// in expressions.
 	MariaDB bool
 }
 
@@ -69,7 +70,7 @@ type source struct {
 	autodepends.Query
 	alias   string
 	columns []string
-	parts   []source // its own sources, if the server may merge it into another query
+	parts   []source // a query's own sources, if the server may merge it into another query
 	bound   []int    // see boundBy
 }
 
@@ -101,7 +102,7 @@ func (t *translation) fail() source {
 
 func (s *scope) inner() *scope { return &scope{translation: s.translation, outer: s} }
 
-// query translates a query whose outer level is s.
+// query translates a query whose enclosing scope is s.
 func (s *scope) query(p phrase) source {
 	recursive := p.at(1).is("recursive")
 	for p.at(0).is("with", ",") {
