@@ -167,7 +167,8 @@ func (c *change) sparesGuessedDeadline() bool {
 	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
 }
 
-// replacesExpired reports whether the write replaces all columns, because the row has expired.
+// replacesExpired reports whether the row has expired and the write starts a new value, so that the columns it doesn't
+// assign must be reset to their defaults.
 func (c *change) replacesExpired() bool {
 	d := c.old.deadline
 	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
@@ -204,7 +205,7 @@ func (c *change) request() Request {
 	return r
 }
 
-// differs reports whether the cache must take the stored row instead of the written value. A JSON object stays as
+// differs reports whether the cache must hold the stored row instead of the written value. A JSON object stays as
 // written, unless the server changed one of its members, or the row has its own expiration time.
 func (c *change) differs(stored row) bool {
 	if deletes(c.write) || c.hashes() || len(stored.values) != len(c.cells) {

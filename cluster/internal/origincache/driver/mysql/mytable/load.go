@@ -14,7 +14,8 @@ import (
 	"duva/cluster/origin"
 )
 
-// Get returns the request that loads a key. For a user's query it keeps one extra row, to detect an excess.
+// Get returns the request that loads a key, whose wildcard values are stars. For a user's query, it allows one extra
+// row, to detect that there are too many.
 func (m *Mapping) Get(stars [][]byte) Request {
 	if m.table != "" {
 		return Request{SQL: m.get, Args: stars}
@@ -25,7 +26,8 @@ func (m *Mapping) Get(stars [][]byte) Request {
 // MaxKeys is the maximum number of keys for one call to GetAll.
 const MaxKeys = 16
 
-// buildGets sets gets. Only powers of two get a statement, because the server limits the number of prepared statements.
+// buildGets fills m.gets with the queries for 1, 2, 4, ... MaxKeys keys. It builds only these sizes, because the server
+// limits the number of prepared statements.
 func (m *Mapping) buildGets() {
 	for keys, sql := 1, m.get; keys <= MaxKeys; keys++ {
 		if keys&(keys-1) == 0 {

@@ -17,16 +17,18 @@ import (
 // Mapping maps an origin's keys and values to its table or query. Values take their columns from each result, so they
 // reflect an ALTER TABLE immediately.
 type Mapping struct {
-	Presets  []string // columns with a nonzero default; see sqlrows.IsPreset
-	Repeated []int    // indexes of the wildcards that get uses more than once, perhaps as a number and a string
+	Presets []string // columns with a nonzero default; see sqlrows.IsPreset
+	// Repeated holds the indexes of the wildcards that the user's query uses more than once, perhaps both as a number
+	// and as a string.
+	Repeated []int
 
 	settings *config.Origin
-	get      string          // for a table, it selects the key columns and then the value
+	get      string          // the load query; for a table, it selects the key columns and then the value
 	stars    []mywire.Column // the column for each wildcard; nil if unknown
 
 	table      string   // quoted name; empty if get is the user's query
 	where      string   // matches a key's row, and any row that the collation considers equal
-	gets       []string // gets[i] is get for 1<<i keys
+	gets       []string // gets[i] loads 1<<i keys in one query
 	engine     string
 	columns    map[string]sqlrows.Column
 	enumerated bool // the primary key has an ENUM or SET, which sorts differently than it compares
@@ -118,8 +120,8 @@ func (m *Mapping) compare(before, n int, last string) string {
 	return strings.Join(all, " AND ")
 }
 
-// MayExist reports whether a key's wildcard values are spelled as the server would format them. Each row must have only
-// one key, or a change would leave a stale value under the other.
+// MayExist reports whether a key's wildcard values are spelled as the server would format them. Other spellings count
+// as missing keys, because a change to the row would not invalidate them.
 func (m *Mapping) MayExist(stars [][]byte) bool {
 	for i := range m.stars {
 		padded := m.table == "" && m.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))

@@ -11,8 +11,9 @@ import (
 	"duva/cluster/origin"
 )
 
-// The table duva_position holds the sequence number of each outbox's last stored write. A transaction advances it
-// together with its writes, so a transaction that is sent twice, or by a former leader, stores nothing.
+// The table duva_position holds the sequence number of the last stored write from each outbox (a queue of writes for
+// the origin; see origin.Outbox). A transaction advances it together with its writes, so a transaction that is sent
+// twice, or by a former leader, stores nothing.
 const (
 	createPositions = "CREATE TABLE IF NOT EXISTS duva_position " +
 		"(outbox varbinary(255) PRIMARY KEY, seq bigint NOT NULL) ENGINE = InnoDB"
@@ -29,8 +30,8 @@ const (
 	leaveTransactions = "SET autocommit = 1, wait_timeout = DEFAULT"
 )
 
-// maxAttempts limits how often a store is tried when its INSERT collides with another writer's. Then the write is
-// refused.
+// maxAttempts limits how often a store is tried when its INSERT collides with another writer's. After that, the write
+// is refused.
 const maxAttempts = 3
 
 // Store writes a batch in one transaction; see origin.Origin.
@@ -90,7 +91,8 @@ func (s *Store) checkTable() error {
 	if s.engine != "InnoDB" {
 		return misconfigured("writes need transactions: run ALTER TABLE " + s.table + " ENGINE = InnoDB")
 	}
-	for _, name := range namesOf(s.stars) { // otherwise a row of only NULLs would be an empty, missing hash
+	// Without its key columns, a row of only NULLs would be an empty hash, which counts as a missing key.
+	for _, name := range namesOf(s.stars) {
 		if s.settings.Columns != nil && !slices.Contains(s.settings.Columns, name) {
 			return misconfigured("writes need the primary key in the option columns: add " + name)
 		}

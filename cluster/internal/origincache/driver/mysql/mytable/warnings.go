@@ -19,7 +19,8 @@ var limits = map[int]string{1260: "group_concat_max_len", 1301: "max_allowed_pac
 // value (42x matches 42), or returned a truncated value.
 func (m *Mapping) Doubts(result mywire.Result) bool { return m.table == "" && result.Warnings > 0 }
 
-// Settle reruns a doubtful query, and reads its warnings. It returns an error if one of them makes the result wrong.
+// Settle reruns a query for which Doubts was true, and reads its warnings. It returns an error if one of them makes the
+// result wrong.
 func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	results, err := run(m.Get(stars), showWarnings)
 	if err != nil {
@@ -28,9 +29,9 @@ func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	return results[0], m.checkWarnings(results[0], results[1], stars, false)
 }
 
-// checkWarnings returns an error for the first warning that a wildcard value or a result was truncated. A read may
-// truncate a wildcard that can be any string, because the key then just holds what the SQL returns. A write would
-// change another key's row.
+// checkWarnings returns an error for the first warning that a wildcard value or a result was truncated. If a wildcard
+// may be any string, truncating it is allowed in a read, because the key then simply holds what the SQL returns. It is
+// an error in a write, which would change another key's row.
 func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
