@@ -9,7 +9,7 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// Column type codes: all that are not plain strings, plus typeBlob and typeVarString.
+// Column type codes. Values of the types that aren't listed are read as plain strings.
 const (
 	typeTiny      = 1
 	typeShort     = 2

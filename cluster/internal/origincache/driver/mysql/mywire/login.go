@@ -39,7 +39,7 @@ const (
 type Greeting struct {
 	Version string
 	ID      uint64 // connection ID, for KILL
-	TLS     bool   // the server offers it
+	TLS     bool   // the server offers TLS
 
 	extensions uint32 // MariaDB capabilities that both sides support
 	plugin     string
@@ -78,7 +78,7 @@ type Login struct {
 	TLS      bool
 	Private  bool      // the connection is confidential, so the password may be sent as is
 	TrustKey bool      // if not Private, the password may be encrypted with the server's public key
-	Random   io.Reader // for that encryption
+	Random   io.Reader // randomness for that encryption
 
 	awaitsKey bool
 }

@@ -32,7 +32,7 @@ func (c *Column) Spells(text []byte) bool {
 	return c.Kind == Binary || utf8.Valid(text)
 }
 
-// IsString reports whether the column holds strings, so that it doesn't convert between spellings.
+// IsString reports whether the column holds text or bytes, as opposed to values that the server parses from strings.
 func (c *Column) IsString() bool { return c.Kind == Text || c.Kind == Binary }
 
 // SpellsLike reports whether c and d format equal numbers or times identically.
