@@ -80,7 +80,7 @@ func (c *conn) run(t pgwire.Talk, deadline time.Time) error {
 // Ping implements driver.Conn. It runs a real statement, because a pooler answers other requests itself.
 func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 1"), deadline) }
 
-// load is Load for keys that need not wait for a standby.
+// load is like Load, for keys that don't have to wait for a standby to catch up.
 func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	ready, refused, err := c.prepare(source(batch[0].Origin), batch[0].Deadline)
 	if refused == nil && err == nil {
@@ -148,7 +148,7 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	err = c.run(talk, s.Deadline)
 	c.Used = c.Used || err == nil
-	// Only custom statements need this check. pgwire.Stores does its own for a table.
+	// Only the user's set and del statements need this check. For a table, pgwire.Stores checks the types itself.
 	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil {
 		if err := c.checkTypes(ready, s.Deadline); err != nil {
 			return err

@@ -21,8 +21,8 @@ type derivation struct {
 	exact *autodepends.Result // Result as derived, before fitTriggers adjusts it
 
 	path          string // the search_path
-	oids, calls   string // the arguments of querytree.VersionQuery
-	tables, procs string // the two parts of its result
+	oids, calls   string // the arguments for querytree.VersionQuery
+	tables, procs string // the two parts of VersionQuery's result
 }
 
 // followed returns o's followed tables, indexed by changes.Change.Source. With the table option, there is a single
@@ -37,8 +37,8 @@ func (m *monitor) followed(o *driver.Origin) []config.Dependency {
 	return o.Settings.Depends
 }
 
-// applyDerivation makes the latest derivation o's dependencies, and reports whether they changed. The monitor for
-// ORIGIN SQL must not call it, because the feed may still be decoding rows for the old dependencies.
+// applyDerivation sets o's dependencies to the latest derived ones, and reports whether they changed. The monitor that
+// serves ORIGIN SQL must not call it, because the feed may still be decoding rows for the old dependencies.
 func (m *monitor) applyDerivation(o *driver.Origin) (changed bool) {
 	d, ok := m.derivations[o]
 	return ok && o.SetDepends(d.Result)

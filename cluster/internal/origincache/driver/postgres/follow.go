@@ -43,7 +43,7 @@ func (c *conn) examineSource(o *driver.Origin) error {
 	err := m.checkServer(o)
 	if err == nil || !c.pooled { // a pooler would leak the search_path into the application's transactions
 		err = cmp.Or(err, m.adoptPath(o))
-		defer m.setPath(m.ownPath) // for the next origin, whose check also notices if this fails
+		defer m.setPath(m.ownPath) // restore it for the next origin, whose check notices any failure
 	}
 	m.examineDepends(o)
 	if err == nil {
@@ -72,7 +72,8 @@ func (m *monitor) checkServer(o *driver.Origin) error {
 
 var errPooledNotices = errors.New("notices do not arrive, as behind PgBouncer in transaction mode; give the option follow a URL that leads to the database itself")
 
-// tryNotices checks, on a connection that may be pooled, that a NOTIFY from another connection arrives.
+// tryNotices returns an error unless c receives a NOTIFY from another connection. It skips the test if c is known not
+// to go through a pooler.
 func (c *conn) tryNotices() error {
 	if !c.pooled {
 		return nil

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	slotTimeout    = 40 * time.Second // for creating a slot; the server gives up sooner (see pgoutput.Options)
-	silenceTimeout = 20 * time.Second // a silent stream is then dead; Guard requests a reply every second
+	slotTimeout = 40 * time.Second // for creating a slot; the server gives up sooner (see pgoutput.Options)
+	// A stream that is silent for this long is dead, because Guard requests a reply every second.
+	silenceTimeout = 20 * time.Second
 )
 
 var (
@@ -147,7 +148,7 @@ func (c *conn) withAdvice(err error) error {
 }
 
 // start creates the slot and starts the stream. A slot retains WAL while its creation waits for open transactions, so
-// start checks it periodically.
+// start calls checkSlot periodically.
 func (s *logSource) start(f *driver.Feed) error {
 	started := make(chan error, 1)
 	talk := pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}

@@ -110,8 +110,8 @@ func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 	return prepare.Statements, cmp.Or(err, prepare.Err)
 }
 
-// inspect returns o's status. It runs query, the fingerprint query, for each table, and calls diagnose only if
-// something changed or the previous inspection failed.
+// inspect returns o's status. It runs query for each table to compute a fingerprint of its definition, and calls
+// diagnose only if something changed or the previous inspection failed.
 func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
 	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}
