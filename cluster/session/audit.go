@@ -10,16 +10,17 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// audit is the state of a session while it has commands for the audit log. A round or a transaction bounds it.
+// audit is a session's state while it has commands to record in the audit log. Its size is limited by that of a round
+// or a transaction.
 type audit struct {
-	next    *cache.Command    // admit is looking at this command; nil: it is not
-	at      int               // the number that its call gets in the round
-	records []auditlog.Record // for TakeAudit
-	open    []openCall        // accepted commands without a result, in their order
+	next    *cache.Command    // the command that admit is processing, or nil
+	at      int               // index that the call for next will have in the round
+	records []auditlog.Record // finished records, which TakeAudit returns
+	open    []openCall        // accepted commands that have no result yet, in order
 }
 
-// openCall outlives its round if the command is divided, or repeated for another leader. Its call is the first one in
-// each of these rounds.
+// openCall is an accepted command that has no result yet. It outlives its round if the command is divided or is retried
+// on another leader. Its call is then the first one in each of those rounds.
 type openCall struct {
 	auditlog.Record
 	at int
@@ -32,7 +33,7 @@ func (s *Session) auditState() *audit {
 	return s.audit
 }
 
-// Auditing reports whether the driver has to call TakeAudit: after Next, and after Round.Count.
+// Auditing reports whether the driver must call TakeAudit. The driver checks this after Next and after Round.Count.
 func (s *Session) Auditing() bool { return s.audit != nil }
 
 // TakeAudit returns the new records for the audit log.
@@ -41,7 +42,7 @@ func (s *Session) TakeAudit(r *Round) (records []auditlog.Record) {
 	records, a.records = a.records, nil
 	for ; len(a.open) > 0; a.open = a.open[1:] {
 		c := a.open[0]
-		if r.exec.on && c.at >= len(r.calls) { // the transaction has ended with an error or a null
+		if r.exec.on && c.at >= len(r.calls) { // the transaction ended with an error or a null reply
 			c.Error = cmp.Or(r.errorCode(r.exec.header), "WATCH")
 		} else if c.at < r.counted {
 			c.Error = r.errorCode(c.at)
@@ -57,7 +58,8 @@ func (s *Session) TakeAudit(r *Round) (records []auditlog.Record) {
 	return records
 }
 
-// errorCode returns the first word of the error of a call that has run, or "".
+// errorCode returns the first word of the error reply to call at, which must have run. It returns "" if the call
+// succeeded.
 func (r *Round) errorCode(at int) string {
 	c := &r.calls[at]
 	reply, _ := r.ran(c)
@@ -67,35 +69,36 @@ func (r *Round) errorCode(at int) string {
 	return string(reply.Code(c.From))
 }
 
-// audits reports whether this session logs a command. The client's node has logged a forwarded one.
+// audits reports whether this session records cmd in the audit log. A forwarded command is not recorded, because the
+// client's node has already done so.
 func (s *Session) audits(cmd *cache.Command) bool {
 	return s.shared.audited[cmd.ID] && s.division == nil && !s.trusted()
 }
 
-// beginAudit notes that admit looks at a command for the audit log.
+// beginAudit records that admit has started to process an audited command.
 func (s *Session) beginAudit(r *Round, cmd *cache.Command) {
 	a := s.auditState()
 	a.next, a.at = cmd, len(r.calls)
 }
 
-// endAudit makes the record for the command of beginAudit, if there is one and the round has taken it.
+// endAudit creates the record for the command passed to beginAudit, if there is one and the round admitted it.
 func (s *Session) endAudit(r *Round, args [][]byte, admitted bool) {
 	a := s.audit
 	cmd := a.next
 	a.next = nil
 	switch {
 	case cmd == nil || !admitted || auditlog.Exempt(cmd, args):
-	case len(a.open) > 0 && a.open[len(a.open)-1].at == a.at: // it is repeated
+	case len(a.open) > 0 && a.open[len(a.open)-1].at == a.at: // a retry, already recorded
 	case a.at < len(r.calls) && r.calls[a.at].refused:
 		record := newRecord(s.userName(), s.nextDatabase(), cmd, args)
 		record.Outcome, record.Error = auditlog.Refused, r.errorCode(a.at)
 		a.records = append(a.records, record)
-	case s.multi == nil: // a queued command is accepted with its EXEC
+	case s.multi == nil: // a queued command is recorded at EXEC
 		s.auditAccepted(a.at, s.db, cmd, args)
 	}
 }
 
-// auditAccepted makes the record for a command that is about to run as the call with the number at.
+// auditAccepted creates the record for a command that is about to run. at is the index of its call in the round.
 func (s *Session) auditAccepted(at, db int, cmd *cache.Command, args [][]byte) {
 	if auditlog.Exempt(cmd, args) {
 		return
@@ -109,7 +112,7 @@ func newRecord(user string, db int, cmd *cache.Command, args [][]byte) auditlog.
 	return auditlog.Record{Kind: kind, DB: db, Command: auditlog.Show(cmd.Name, args)}
 }
 
-// userName returns "" if the client has yet to authenticate, or is another node.
+// userName returns the name of the client's user, or "" if the client is unauthenticated or is another node.
 func (s *Session) userName() string {
 	if s.user == nil || s.Locked() {
 		return ""
@@ -117,7 +120,7 @@ func (s *Session) userName() string {
 	return s.user.Name()
 }
 
-// auditsScript reports whether a script may run a command for the audit log.
+// auditsScript reports whether script p may run an audited command.
 func (sh *Shared) auditsScript(p *script.Script) bool {
 	return !p.Confined || slices.ContainsFunc(p.Commands, func(cmd *cache.Command) bool { return sh.audited[cmd.ID] })
 }
@@ -126,7 +129,7 @@ var scriptOutcomes = [...]auditlog.Outcome{
 	script.Succeeded: auditlog.Accepted, script.Refused: auditlog.Refused, script.Failed: auditlog.Failed,
 }
 
-// auditScript makes the records for the commands of a script that has run.
+// auditScript creates the records for the commands that a script ran.
 func (r *Round) auditScript(c *call) {
 	_, in := script.Of(c.Cmd)
 	if in == nil || len(in.Audited) == 0 {

@@ -6,10 +6,11 @@ import (
 	"duva/cache"
 )
 
-// A key has the same slot in each database, so a shard has a part of each database. All replicas must have the same number of databases.
-// Until the members of a sharded cluster have agreed on it, which needs level 4, the cluster has only database 0.
+// A key has the same slot in every database, so each shard holds part of every database. All replicas must therefore
+// have the same number of databases. Until the members of a sharded cluster agree on that number, which requires
+// feature level 4, only database 0 is available.
 
-// The errors begin like those of Redis.
+// These errors start with the same words as in Redis.
 const (
 	untilAgreed = ": other databases than 0 need level 4, and the same setting databases on all nodes"
 
@@ -18,13 +19,13 @@ const (
 	errCopy   = "ERR Copying to another database is not allowed in cluster mode" + untilAgreed
 )
 
-// OneDatabase reports whether routes are those of a member of a cluster that has only database 0.
+// OneDatabase reports whether the routes belong to a member of a cluster in which only database 0 is available.
 func (sh *Shared) OneDatabase(to *Routes) bool {
 	return to != nil && to.Databases == 0 && to.Member && sh.mode == sharded
 }
 
-// oneDatabase reports whether the session must keep to database 0. A node that forwards a command has checked that, and may know of the
-// agreement earlier than this one.
+// oneDatabase reports whether the session is restricted to database 0. Forwarded commands are exempt: the forwarding
+// node has already checked them, and may have learned of the agreement before this node.
 func (s *Session) oneDatabase(to *Routes) bool { return !s.relay && s.shared.OneDatabase(to) }
 
 // singleDatabase returns the error for a command that would use a database other than 0, or "".
@@ -40,8 +41,8 @@ func (s *Session) singleDatabase(cmd *cache.Command, args [][]byte) string {
 	return ""
 }
 
-// copiesElsewhere reports whether the options of COPY name another database. It reports false if they are wrong: the
-// command itself returns the error then.
+// copiesElsewhere reports whether the options of COPY specify a database other than 0. It returns false for invalid
+// options, so that the command itself reports the error.
 func (s *Session) copiesElsewhere(options [][]byte) bool {
 	db := int64(0)
 	for ; len(options) > 0; options = options[1:] {
@@ -60,11 +61,12 @@ func (s *Session) copiesElsewhere(options [][]byte) bool {
 	return db != 0
 }
 
-// AllDatabases stands for the number of the database that FLUSHALL empties.
+// AllDatabases is used in place of a database number to mean every database, as in FLUSHALL.
 const AllDatabases = -1
 
-// flushedDatabase returns the database that a FLUSHALL or FLUSHDB empties in a cluster while db is selected. If there is only one, FLUSHDB
-// empties all, because earlier releases know no other form of cache.ClearShard.
+// flushedDatabase returns the database that FLUSHALL or FLUSHDB empties in a cluster while db is selected. If the
+// cluster has only database 0, FLUSHDB is treated as FLUSHALL, because earlier releases support no other form of
+// cache.ClearShard.
 func flushedDatabase(to *Routes, cmd *cache.Command, db int) int {
 	if cmd.Has(cache.AllDatabases) || to.Databases == 0 && db == 0 && !to.HasSplit() {
 		return AllDatabases
@@ -72,7 +74,7 @@ func flushedDatabase(to *Routes, cmd *cache.Command, db int) int {
 	return db
 }
 
-// clearShard returns the arguments of the command that empties a database of a shard, or AllDatabases.
+// clearShard returns the command that empties database db in one shard. db may be AllDatabases.
 func clearShard(shard, db int) [][]byte {
 	args := [][]byte{[]byte(cache.ClearShard.Name), number(shard)}
 	if db != AllDatabases {
@@ -89,5 +91,5 @@ func ClearedDatabase(c *cache.Call) int {
 	return c.DB
 }
 
-// number returns a number as an argument.
+// number formats n as a command argument.
 func number(n int) []byte { return strconv.AppendInt(nil, int64(n), 10) }

@@ -13,68 +13,71 @@ import (
 	"duva/resp"
 )
 
-// With --redirect forward, a client knows one node only, and must never get that node's part of a result as the whole. So the session
-// divides a command for all keys, for keys of several shards, or about all subscribers. It runs the parts one after another, as if the
-// client had sent them: each on this node or on the leader of its shard, with the usual waits for a leader. Their replies do not leave,
-// but are joined into one.
+// With --redirect forward, a client talks to a single node, and must never mistake that node's share of a result for
+// the full result. So the session divides (scatter-gathers) any command that concerns all keys, keys in several shards,
+// or all subscribers. It runs the parts one after another as if the client had sent them, each on this node or on its
+// shard's leader, waiting for a leader as usual. The replies to the parts are not sent to the client, but merged into
+// one.
 //
 //	DBSIZE      -> shardsize 0, shardsize 1, ...     the sum
 //	MGET a b c  -> MGET a c, MGET b                  the values in the order of the keys
 //	PUBSUB ...  -> the same command on each node     the sums, or all names
 //	ORIGIN ...  -> the same command on each leader   see eachLeader
 //
-// The parts of a command for several keys do not depend on each other, so they share a round: see wave.
+// The parts of a multi-key command are independent, so they share a round (see wave).
 //
-// A part that fails ends the command with its error. If another one may have written, that error is UNKNOWN.
+// If a part fails, the command fails with that part's error. If another part may already have written, the error starts
+// with UNKNOWN.
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
 const errOutcomeUnknown = "UNKNOWN the outcome of this command is not known"
 
-// division is a divided command that is under way.
+// division is the state of a divided (scatter-gather) command in progress.
 type division struct {
 	cmd      *cache.Command
-	args     [][]byte     // copies
-	silent   bool         // CLIENT REPLY drops the reply
-	forwards bool         // parts for other nodes are forwarded, also if the client follows redirections
-	whole    bool         // it has begun in a replicated cluster
-	serial   bool         // the driver takes one part at a time: see Round.Supply
-	vital    bool         // it is a transaction that writes: see resp.Reply.Vital
-	layout   cache.Layout // by which the joiner has planned the present part
+	args     [][]byte     // a copy of the client's arguments
+	silent   bool         // CLIENT REPLY suppresses the reply
+	forwards bool         // forward parts to other nodes even if the client follows redirects
+	whole    bool         // the command started while the cluster was replicated, not sharded
+	serial   bool         // the driver can run only one part at a time; see Round.Supply
+	vital    bool         // the command is a transaction that writes; see resp.Reply.Vital
+	layout   cache.Layout // the layout from which the current part was planned
 	joiner
-	parallel *parallelRead // replaces the command and its joiner; may be nil
-	txn      *dividedTxn   // replaces the joiner of EXEC; may be nil
+	parallel *parallelRead // if not nil, used instead of cmd and scatterPlan
+	txn      *dividedTxn   // if not nil, used instead of a scatterPlan for EXEC
 
-	peer    string     // the node that runs the present part; "": the part decides
-	routes  *Routes    // by which the last part has run
-	emitted resp.Reply // scratch memory for the reply to the present part
-	reply   []byte     // as far as it has been emitted
-	bytes   int64      // of all replies to parts
-	fault   string     // that has ended the command
+	peer    string     // node that runs the current part, or "" to route it by key or shard
+	routes  *Routes    // the routes that the last part used
+	emitted resp.Reply // scratch buffer for the reply to the current part
+	reply   []byte     // reply bytes collected so far
+	bytes   int64      // total size of the replies to all parts
+	fault   string     // the error that ended the command, or ""
 	changed bool       // a part may have written
-	givenUp bool       // a part has waited for a leader in vain, so the others do not wait
-	booked  bool       // it is a sweep that SweepMemory knows
-	ended   bool       // the next round has the reply
+	givenUp bool       // a part timed out waiting for a leader, so later parts do not wait
+	booked  bool       // the command is a sweep that is registered with SweepMemory
+	ended   bool       // all parts are done, and the next round carries the reply
 }
 
-// joiner plans the parts of a command, and joins their replies.
+// scatterPlan produces the parts of a divided command and merges their replies.
 type joiner interface {
-	// next returns the next part and the node for it, which may be "". args is nil after the last part.
-	// If the shard of the part splits, next is called again without add.
+	// next returns the next part and the node that must run it, or "" to route it normally. args is nil after the last
+	// part. If the part's shard splits, next is called again without a call to add.
 	next() (args [][]byte, peer string)
-	// add takes the reply to that part, which is no error. Only a node that cannot be reached may give one.
+	// add receives the reply to that part. An error reply normally ends the command instead; see Session.endPart for
+	// the exceptions, such as an unreachable peer.
 	add(reply resp.Value)
-	// join appends the reply to the whole command.
+	// join appends the merged reply.
 	join(to *resp.Reply)
 }
 
-// wave has parts that run side by side, and takes their replies in their order.
+// wave is a plan whose parts can run concurrently. It still receives their replies in order.
 type wave interface {
-	// beside returns the part that is i places behind the next one, or nil.
+	// partAt returns the part i positions after the next one, or nil if there is none.
 	beside(i int) [][]byte
 }
 
-// wave returns nil if the parts run one after another. d may be nil.
+// wave returns the division's wave, or nil if its parts must run one after another. d may be nil.
 func (d *division) wave() wave {
 	switch {
 	case d == nil, d.serial:
@@ -88,7 +91,7 @@ func (d *division) wave() wave {
 	return w
 }
 
-// admitWave adds further parts to a round that has the first one. Those that cannot join it get a later one.
+// admitWave adds more parts to a round that already has the first one. Parts that cannot join it run in a later round.
 func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 	for r.kind == Spread && r.hasRoom(1) {
 		part := w.beside(r.Requests())
@@ -96,11 +99,11 @@ func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 			break
 		}
 	}
-	r.sized = len(r.calls) // the round with the client's replies has the sizes
+	r.sized = len(r.calls) // sizes are reported by the round that replies to the client
 }
 
-// seesWhole reports whether the client takes this node for the whole cluster. Sessions of other nodes and of the server's own tools
-// address single nodes.
+// seesWhole reports whether the client treats this node as the entire cluster. Other nodes and the server's own tools
+// address individual nodes instead.
 func (s *Session) seesWhole() bool {
 	return s.shared.forwards.Load() && !s.relay && !s.forward && s.division == nil
 }
@@ -108,7 +111,7 @@ func (s *Session) seesWhole() bool {
 // SyncsAllShards reports whether an ORIGIN SYNC without a key also covers the shards that other nodes lead.
 func (s *Session) SyncsAllShards() bool { return s.whole() || s.seesWhole() }
 
-// needsAll reports whether a command without keys needs shards or subscribers of other nodes.
+// needsAll reports whether a keyless command involves shards or subscribers on other nodes.
 func needsAll(to *Routes, cmd *cache.Command) bool {
 	if cmd.Has(cache.AllKeys | trait.OnOrigins) {
 		return cmd.Name == "scan" && len(to.Peers) > 0 || !cmd.Has(cache.Swaps) && !to.leadsAll()
@@ -121,13 +124,13 @@ func (to *Routes) leadsAll() bool {
 	return !slices.ContainsFunc(to.Layout.Present(), func(shard int) bool { return !to.Shards[shard].Led })
 }
 
-// sharesScripts reports whether a command changes the script caches of other nodes, too, because the client's next
-// connection may reach one of them.
+// sharesScripts reports whether cmd must also update the script caches of the other nodes, because the client's next
+// connection may go to any of them.
 func sharesScripts(to *Routes, cmd *cache.Command) bool {
 	return cmd.Has(trait.ChangesScripts) && len(to.Peers) > 0
 }
 
-// divides reports whether the session divides a command. text is the error that the command would get otherwise.
+// divides reports whether the session divides a command. text is the error that the command would otherwise get, or "".
 func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	switch {
 	case syncsKey(cmd, args), cmd.Has(trait.Barrier) && s.multi != nil:
@@ -149,7 +152,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	return text == "" && (needsAll(to, cmd) || s.multi == nil && sharesScripts(to, cmd))
 }
 
-// divide begins a divided command. everywhere is the result of divides. It returns false if the round has other commands.
+// divide starts a divided command. everywhere is the result of divides. It returns false if the round already has other
+// commands.
 func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere bool) bool {
 	switch {
 	case s.multi != nil:
@@ -189,7 +193,8 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 	return true
 }
 
-// nextPart makes the next part the next command of the session, or the reply if there is none.
+// nextPart makes the next part the session's next command. If no part is left, it marks the division as ended, so that
+// the next round carries the reply.
 func (s *Session) nextPart() {
 	d := s.division
 	if d.fault == "" {
@@ -227,11 +232,12 @@ func (s *Session) concludeDivision(r *Round) {
 	s.division, s.last = nil, d.cmd
 }
 
-// Divided reports whether the present round has a part of a divided command. The driver then calls EmitPart in place of Round.Emit, and
-// neither counts nor shows the round.
+// Divided reports whether the current round holds part of a divided command. If so, the driver calls EmitPart instead
+// of Round.Emit, and leaves the round out of the statistics and MONITOR.
 func (s *Session) Divided() bool { return s.division != nil }
 
-// PartPeer returns the address of the node that has to run the present part, or "" if the part's keys or shard decide that.
+// PartPeer returns the address of the node that must run the current part, or "" if the part is routed by its keys or
+// shard.
 func (s *Session) PartPeer() string {
 	if s.division == nil {
 		return ""
@@ -239,7 +245,7 @@ func (s *Session) PartPeer() string {
 	return s.division.peer
 }
 
-// EmitPart is Round.Emit for parts: the session keeps the replies.
+// EmitPart replaces Round.Emit for a round of parts. The session collects the replies instead of sending them.
 func (s *Session) EmitPart(r *Round) (more bool) {
 	d := s.division
 	if r.txns.parts {
@@ -260,12 +266,13 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 			s.endPart(r, r.calls[i].Cmd)
 		}
 	}
-	d.reply = nil // the joiner may keep parts of it
+	d.reply = nil // not reused, because the plan may still refer to these bytes
 	s.nextPart()
 	return false
 }
 
-// Spill is Leg.Spill for any round. If that has parts, the session keeps the bytes.
+// Spill wraps Leg.Spill. If the round holds parts of a divided command, the session collects the bytes instead of
+// appending them to out.
 func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 	if d := s.division; d != nil {
 		out = &d.emitted
@@ -275,13 +282,15 @@ func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 }
 
 const (
-	// dividedCopies is the memory for each byte of a divided reply: in its part, in the joined reply, and as garbage.
+	// dividedCopies is the memory needed per byte of a divided reply, which exists in its part's reply, in the merged
+	// reply, and as garbage.
 	dividedCopies = 4
-	// longDivided is the length from which that memory must fit into the machine.
+	// longDivided is the reply size above which collect checks that the machine has that much memory available.
 	longDivided = 4 << 20
 )
 
-// collect takes the bytes that a round has emitted. All replies together have the limit of a single one.
+// collect gathers the bytes that a round has emitted. The size limit for a single reply applies to the total of all
+// parts.
 func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
@@ -294,9 +303,9 @@ func (d *division) collect(r *Round) {
 	d.emitted.Reset()
 }
 
-// endPart passes the next reply of a complete round to the joiner.
+// endPart passes the next reply of a completed round to the plan.
 func (s *Session) endPart(r *Round, part *cache.Command) {
-	if r.invoked > 0 && part != nil { // the script of a sweep has a round to itself
+	if r.invoked > 0 && part != nil { // a sweep's script is always alone in its round
 		r.noteDenials(&r.calls[0])
 	}
 	d := s.division
@@ -317,11 +326,11 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
 		if w, ok := d.joiner.(*splitting); ok {
 			w.skip()
-		} else if part.Has(cache.AllKeys) { // a flush that was undivided while there was one shard
+		} else if part.Has(cache.AllKeys) { // a flush that was not divided, because there was only one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && d.cmd.Has(trait.Barrier) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
-		d.add(reply) // this node has lost the lead, so another tour begins
+		d.add(reply) // this node lost leadership, so eachLeader starts another tour
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = partFault(reply.Text)
 	default:
@@ -330,7 +339,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	}
 }
 
-// partFault returns the error for a command one of whose parts has got an error.
+// partError converts a part's error into the error for the whole command.
 func partFault(text []byte) string {
 	if bytes.HasPrefix(text, []byte("ERR unknown command")) {
 		return "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
@@ -338,7 +347,7 @@ func partFault(text []byte) string {
 	return string(text)
 }
 
-// partlyDone returns the error for a write that has failed after some of its parts may have taken effect.
+// partlyDone returns the error for a write that failed after some of its parts may have taken effect.
 func partlyDone(fault string) string {
 	if strings.HasPrefix(fault, "UNKNOWN ") {
 		return fault
@@ -346,7 +355,8 @@ func partlyDone(fault string) string {
 	return "UNKNOWN only a part of the command has taken effect, so send it again: " + fault
 }
 
-// part returns the row of a command in partRows, or nil if the session may not run it or it names no shard.
+// part looks up a command in partRows. It returns nil if there is no match, the session may not run the command, or its
+// shard number is invalid.
 func (s *Session) part(args [][]byte) *cache.Command {
 	i := slices.IndexFunc(partRows, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
 	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {
@@ -360,29 +370,33 @@ func (s *Session) part(args [][]byte) *cache.Command {
 
 func isPart(cmd *cache.Command) bool { return slices.Contains(partRows, cmd) }
 
-// ShardOf returns the shard of a command for one shard: that of its first key, or the one that a part names.
+// ShardOf returns the shard of a single-shard command: the shard of its first key or, for a part, the shard in its
+// arguments.
 func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
 	if isPart(cmd) {
 		shard, _ := cache.ParseInt(args[1])
 		return int(shard)
 	}
-	if keys, _ := cmd.CountKeys(args); keys == 0 { // only a replicated cluster forwards such a command
+	if keys, _ := cmd.CountKeys(args); keys == 0 { // only replicated clusters forward keyless commands
 		return layout.Shard(0)
 	}
 	return layout.Shard(layout.Slot(args[cmd.KeyAt(args, 0)]))
 }
 
-// hearsAll reports whether the session may subscribe to the shard channels of all slots: the leaders then pass their messages on.
+// hearsAll reports whether the session may subscribe to shard channels in any slot. The leaders then relay the messages
+// to this node.
 func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 	return cmd.Flags&cache.PubSub != 0 && cmd != s.shared.spublish && s.shared.Spreads(to)
 }
 
-// Spreads reports whether shard channels have subscribers on all nodes, because clients take each node for the whole cluster.
+// Spreads reports whether a shard channel can have subscribers on any node, which is the case when clients treat each
+// node as the entire cluster.
 func (sh *Shared) Spreads(to *Routes) bool {
 	return to != nil && to.Level >= level.Parts && (sh.forwards.Load() || sh.mode != sharded && !to.HasSplit())
 }
 
-// together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.
+// together reports whether one command may use both slot a and slot b. It may if they are equal, or if the command is a
+// part and both slots are in the same shard.
 func (s *Session) together(layout *cache.Layout, cmd *cache.Command, a, b int) bool {
 	return a == b || (s.relay || s.division != nil) && s.multi == nil && cmd.Has(cache.PerKey) &&
 		layout.Shard(a) == layout.Shard(b)

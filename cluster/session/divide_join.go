@@ -11,9 +11,10 @@ import (
 	"duva/resp"
 )
 
-// This file has the joiners for the divided commands, but for those of divide_slots.go.
+// This file holds the plans for the common divided commands. The plans for commands that take a slot are in
+// divide_slots.go.
 
-// newJoiner returns the joiner for a command in a database. chance is the seed of RANDOMKEY.
+// newScatterPlan returns the plan for a command that runs in database db. chance is the random seed for RANDOMKEY.
 func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {
 	switch cmd.Name {
 	case "dbsize":
@@ -35,13 +36,14 @@ func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]by
 
 const slots = 16384
 
-// eachShard runs one command of cache.Parts on each shard. It adds up numbers, and ends with the first key that it gets.
+// eachShard runs a command from cache.Parts on every shard. It sums integer replies, and stops at the first reply that
+// is a key.
 type eachShard struct {
 	part    string
 	options [][]byte
 	layout  *cache.Layout
-	first   int // the slot with which it begins
-	done    int // number of slots
+	first   int // slot at which to start
+	done    int // number of slots covered so far
 	result  resp.Value
 }
 
@@ -62,10 +64,11 @@ func (e *eachShard) shard() int { return e.layout.Shard((e.first + e.done) % slo
 
 func (e *eachShard) join(to *resp.Reply) { appendPlain(to, e.result) }
 
-// randomKey runs RANDOMKEY. It first counts the keys, and chooses a shard by its share of them, because hash tags may
-// fill the shards unevenly. If that shard has no key any more, the next one follows.
+// randomKey is the plan for RANDOMKEY. Hash tags can fill the shards unevenly, so it first counts the keys, and then
+// picks a shard with a probability proportional to its size. If that shard has since become empty, it tries the next
+// one.
 type randomKey struct {
-	eachShard // takes the key
+	eachShard // fetches the key
 	sizes     eachShard
 	chance    *rand.Rand
 }
@@ -106,20 +109,22 @@ func appendPlain(to *resp.Reply, v resp.Value) {
 	}
 }
 
-// scanEnough is the number of keys from which on a SCAN that has reached the end of a shard does not begin the next one.
+// scanEnough is the number of keys at which SCAN replies at the end of a shard instead of continuing with the next
+// shard.
 const scanEnough = 10
 
-// scanning runs SCAN, or KEYS as a complete scan.
+// scanPlan is the plan for SCAN, and for KEYS, which runs as a full scan.
 type scanning struct {
 	layout  *cache.Layout
 	cursor  []byte
 	options [][]byte
-	enough  int // 0: the command is KEYS
+	enough  int // scanEnough for SCAN, 0 for KEYS
 
 	ended bool
 	keys  [][]byte
-	seen  map[string]bool // in the present shard, which begins again if its leader changes
-	shard int             // of seen; its children repeat some keys
+	// seen removes duplicate keys within the current shard, whose scan restarts if its leader changes.
+	seen  map[string]bool
+	shard int // the shard that seen covers; after a split, its children repeat some keys
 }
 
 func (s *scanning) next() ([][]byte, string) {
@@ -159,18 +164,18 @@ func (s *scanning) join(to *resp.Reply) {
 	}
 }
 
-// splitting runs a command such as MGET or DEL once for each shard of its keys.
+// multiKeyPlan runs a command such as MGET or DEL once for each shard that has some of its keys.
 type splitting struct {
 	layout  *cache.Layout
-	planned cache.Layout // by which places is sorted
+	planned cache.Layout // the layout by which places is grouped
 	cmd     *cache.Command
 	args    [][]byte
-	places  [][]int // of the keys of each part among all keys
+	places  [][]int // for each part, the indexes of its keys in the original command
 	done    int
 
-	values []resp.Value // of MGET
-	result resp.Value   // of the other commands
-	counts bool         // an integer in the reply is a number of keys
+	values []resp.Value // the reply to MGET
+	result resp.Value   // the reply to any other command
+	counts bool         // an integer reply is a key count, so the parts are summed
 }
 
 func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitting {
@@ -208,7 +213,8 @@ func (s *splitting) beside(i int) [][]byte {
 	return s.cmd.Part(s.args, s.places[s.done+i])
 }
 
-// skip replaces add for a part that has not run, because its shard has split.
+// skip is called instead of add for a part that did not run because its shard split. The part moves to the end of the
+// queue.
 func (s *splitting) skip() {
 	skipped := s.places[s.done]
 	s.places = append(slices.Delete(s.places, s.done, s.done+1), skipped)
@@ -236,10 +242,10 @@ func (s *splitting) join(to *resp.Reply) {
 	}
 }
 
-// eachNode runs PUBLISH or a subcommand of PUBSUB on all nodes. It unites lists of names, and adds up numbers.
+// eachNode runs a command such as PUBLISH or PUBSUB on every node. It merges lists of names and sums numbers.
 type eachNode struct {
 	args  [][]byte
-	peers []string // that have not replied yet; "" is this node
+	peers []string // nodes that have not replied yet; "" is this node
 	lists bool     // the reply is a list of names
 
 	names  map[string]bool
@@ -255,7 +261,7 @@ func (e *eachNode) next() ([][]byte, string) {
 
 func (e *eachNode) add(reply resp.Value) {
 	if e.peers = e.peers[1:]; reply.Kind == resp.KindError {
-		return // messages do not reach its subscribers either
+		return // skip an unreachable node, whose subscribers get no messages either
 	}
 	for i := range reply.List {
 		if e.lists {

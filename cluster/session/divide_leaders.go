@@ -10,38 +10,39 @@ import (
 	"duva/resp"
 )
 
-// maxTours limits the attempts of an eachLeader. Then its command fails with errLeadersMove.
+// maxTours limits the attempts that eachLeader makes. After that, the command fails with errLeadersMove.
 const maxTours = 4
 
 const errLeadersMove = "TRYAGAIN leaders have changed or do not answer, so the command may have missed some shards: " +
 	"send it again"
 
-// eachLeader runs an ORIGIN command, which concerns the shards that a node leads, on all leaders. It adds up numbers
-// and unites lists.
+// eachLeader runs an ORIGIN command on every leader, because such a command affects only the shards that a node leads.
+// It sums numbers and concatenates lists. One pass over the leaders is called a tour.
 //
-// A shard whose leader changes meanwhile could be missed by both. So a read of each shard before and after the command
-// confirms its leader, and the tour begins again if they differ. For leader A of shards 0 and 2, and B of shard 1:
+// If a shard's leader changes during a tour, both the old and the new leader could miss that shard. So each shard is
+// read before and after the command to identify its leader, and the tour restarts if the two differ. If A leads shards
+// 0 and 2, and B leads shard 1, the tour is:
 //
 //	find 0, find 1, find 2, run at A, confirm 0, confirm 2, run at B, confirm 1
 //
-// The reads also wait for an election, and a dead node that leads nothing is not needed. One part for each shard would
-// need no such reads, but ORIGIN FILL would list the whole origin for each.
+// The reads also wait for any election, and a dead node that leads no shard is never contacted. Sending one part per
+// shard would make the reads unnecessary, but ORIGIN FILL would then list the whole origin once per shard.
 type eachLeader struct {
 	division *division
-	began    int64  // in microseconds since the epoch
-	micros   *int64 // the time of the session's last round
+	began    int64  // start time in Unix microseconds
+	micros   *int64 // points to the time of the session's latest round
 
 	tours   int
-	planned cache.Layout // of the present tour; zero: another one must begin
-	stops   []stop       // that are left of it
+	planned cache.Layout // layout of the current tour; zero forces a new tour
+	stops   []stop       // the remaining steps of the current tour
 	result  resp.Value
 }
 
-// stop is one part of a tour.
+// stop is one step of a tour.
 type stop struct {
 	kind   stopKind
 	shard  int
-	leader string // "": this node
+	leader string // "" for this node
 }
 
 type stopKind uint8
@@ -82,16 +83,17 @@ func (e *eachLeader) beginTour() {
 			e.stops = append(e.stops, stop{kind: findLeader, shard: shard})
 		}
 	}
-	if e.stops == nil { // this node has the error for an unknown id
+	if e.stops == nil { // unknown write ID, so let this node produce the error
 		e.stops = []stop{{kind: runAtLeader}}
 	}
 }
 
-// namesWrite reports whether the command has the id of one write, which begins with its shard. Such a command fails at
-// any other node than the leader, and must not run twice.
+// namesWrite reports whether the command takes the ID of a single write, which starts with its shard number. Such a
+// command fails on any node but the leader, and must not run twice.
 func (e *eachLeader) namesWrite() bool { return e.division.cmd.Has(trait.NamesWrite) }
 
-// command returns the command for the next leader. All leaders share the timeout of ORIGIN WAIT or SYNC.
+// command returns the command to send to the next leader. The timeout of ORIGIN WAIT or SYNC covers all leaders
+// together, so it is reduced by the time already spent.
 func (e *eachLeader) command() [][]byte {
 	args := e.division.args
 	millis, ok := cache.ParseInt(args[len(args)-1])
@@ -120,7 +122,7 @@ func (e *eachLeader) add(reply resp.Value) {
 	e.stops = e.stops[1:]
 }
 
-// leaderOf returns the node that has just answered the read of a shard.
+// leaderOf returns the node that just answered the read of a shard, or "" for this node.
 func (e *eachLeader) leaderOf(shard int) string {
 	if route := &e.division.routes.Shards[shard]; !route.Led {
 		return route.Peer
@@ -128,7 +130,7 @@ func (e *eachLeader) leaderOf(shard int) string {
 	return ""
 }
 
-// visit adds the leader of a shard to the tour.
+// visit adds a shard's leader to the tour.
 func (e *eachLeader) visit(leader string, shard int) {
 	run := stop{kind: runAtLeader, leader: leader}
 	if !slices.Contains(e.stops, run) {

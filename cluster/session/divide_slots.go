@@ -9,28 +9,29 @@ import (
 	"duva/resp"
 )
 
-// CLUSTER FLUSHSLOT and CLUSTERSCAN name a slot in place of a key. The session turns each of them into a part for the shard of that slot,
-// like a divided command. So they wait for a leader and are forwarded in the same way.
+// CLUSTER FLUSHSLOT and CLUSTERSCAN refer to a slot instead of a key. The session treats each as a divided command with
+// one part, for that slot's shard, so they wait for a leader and are forwarded like any other part.
 
-// routeFlushSlot is route for CLUSTER FLUSHSLOT.
+// routeFlushSlot routes CLUSTER FLUSHSLOT. Its results are the same as for route.
 func (s *Session) routeFlushSlot(to *Routes, args [][]byte) (text string, waits bool) {
 	slot, ok := cache.ParseSlot(args[2])
 	switch {
 	case !to.Member:
 		return errNoMember, false
 	case !ok:
-		return "", false // newSlotFlush has the error
+		return "", false // newSlotFlush reports the error
 	}
 	return s.route(to, slot, true)
 }
 
-// dividesForSlot is divides for these commands. Each node answers the first CLUSTERSCAN, because its cursor names no slot.
+// dividesForSlot reports whether the session divides CLUSTER FLUSHSLOT or CLUSTERSCAN. Any node can answer the first
+// CLUSTERSCAN call, because cursor 0 has no slot.
 func (s *Session) dividesForSlot(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	begins := cmd == s.shared.clusterScan && string(args[1]) == "0"
 	return to.Member && (text == "" || s.forwards(text) || begins && strings.HasPrefix(text, "MOVED "))
 }
 
-// newSlotFlush returns the joiner for CLUSTER FLUSHSLOT slot [ASYNC|SYNC], or an error reply.
+// newSlotFlush returns the plan for CLUSTER FLUSHSLOT slot [ASYNC|SYNC], or an error reply.
 func newSlotFlush(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
 	slot, ok := cache.ParseSlot(args[2])
 	switch {
@@ -44,7 +45,7 @@ func newSlotFlush(layout *cache.Layout, args [][]byte) (_ joiner, fault string) 
 	return &slotFlush{layout: layout, slot: slot}, ""
 }
 
-// slotFlush runs CLUSTER FLUSHSLOT.
+// slotFlush is the plan for CLUSTER FLUSHSLOT.
 type slotFlush struct {
 	layout *cache.Layout
 	slot   int
@@ -61,23 +62,25 @@ func (f *slotFlush) next() ([][]byte, string) {
 func (f *slotFlush) add(resp.Value)      { f.done = true }
 func (f *slotFlush) join(to *resp.Reply) { to.OK() }
 
-// slotScanning runs CLUSTERSCAN. A cursor has Valkey's form, so that clients find its node as they would for a key:
+// slotScanPlan is the plan for CLUSTERSCAN. Cursors use Valkey's format, so that clients can route them like keys:
 //
 //	0-{tag}-position
 //
-// The tag has a slot of the shard in which the scan continues. The position is a cursor of shardscan: see cache.Parts.
+// The tag hashes to a slot of the shard in which the scan continues. The position is a shardscan cursor (see
+// cache.Parts).
 type slotScanning struct {
 	layout  *cache.Layout
-	only    int      // the option SLOT, or noSlot
-	options [][]byte // the others
+	only    int      // value of the SLOT option, or noSlot
+	options [][]byte // all options except SLOT
 
-	slot     int // of the cursor; noSlot: the scan is complete
+	slot     int // the cursor's slot, or noSlot when the scan is complete
 	position []byte
-	runs     bool // the part has yet to run
+	runs     bool // the part has not run yet
 	keys     []resp.Value
 }
 
-// newSlotScanning returns the joiner for CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot], or an error reply.
+// newSlotScanPlan returns the plan for CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot], or an
+// error reply.
 func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
 	s := &slotScanning{layout: layout, only: noSlot}
 	if fault = s.parseOptions(args[2:]); fault != "" {

@@ -8,20 +8,21 @@ import (
 	"duva/resp"
 )
 
-// A script without KEYS that begins with a scan expects all keys of its server, but each shard has a log of its own. So
-// the session divides its commands among the shards that FLUSHALL would empty: see script.SingleSweep. On level 10, it
-// runs the script in each of them, one after another: see script.Sweep.
+// A sweep is a script without KEYS that starts with a scan. It expects to see every key on the server, but each shard
+// has its own log. So the session runs the script once and divides its commands among the shards that FLUSHALL would
+// empty (see script.SingleSweep). At feature level 10, it instead runs the script in each of those shards in turn (see
+// script.Sweep).
 
 const errSweepLevel = "TRYAGAIN a node has yet to learn the new level of the cluster: send the script again"
 
-// placeScript decides where a script without KEYS runs in a sharded cluster. It returns the command that replaces it,
-// or its sweep, or neither if the command stays as it is.
+// placeScript decides where a script without KEYS runs in a sharded cluster. It returns either a replacement command,
+// with an anchor that selects the shard, or a sweep. Both results are nil if the command runs unchanged.
 func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (anchored [][]byte, _ *script.SweepCall) {
 	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || s.division != nil {
 		return nil, nil
 	}
 	queuedBeforeSplit := s.multi != nil && s.whole()
-	outside := s.sharded(to) && !to.Member && s.sweepsAll() // such a node may know no level
+	outside := s.sharded(to) && !to.Member && s.sweepsAll() // a non-member may not know the feature level
 	if !s.anchors(to) && !queuedBeforeSplit && !outside {
 		return nil, nil
 	}
@@ -32,12 +33,12 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
 	switch {
 	case queuedBeforeSplit:
-		if plan.Scans && plan.Pattern == nil { // the engine cannot tell that a transaction prevents the sweep
+		if plan.Scans && plan.Pattern == nil { // the engine cannot detect that a transaction prevents the sweep
 			s.noteHazard(splitcheck.Script, 0)
 		}
 		return nil, nil
 	case outside && plan.Scans:
-		return nil, new(script.SweepCall) // beginSweep refuses it
+		return nil, new(script.SweepCall) // beginSweep will reject it
 	case !s.anchors(to):
 		return nil, nil
 	case plan.Anchor != nil:
@@ -45,7 +46,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	case to.Level < level.Sweeps || (!to.Member || to.Replica) && !s.sweepsAll():
 		return nil, nil
 	case plan.Pattern != nil:
-		// A cluster client sends the script to each master, and expects no redirect from those that lack the tag.
+		// A cluster client sends the script to every master, and does not expect a redirect from masters that do not
+		// own the pattern's hash tag.
 		reaches := s.sweepsAll() || s.multi == nil && to.Keeps(to.Layout.Shard(to.Layout.Slot(plan.Pattern)))
 		if anchored = script.WithAnchor(args, plan.Pattern); reaches && s.allows(cmd, anchored) {
 			return anchored, nil
@@ -54,7 +56,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	if cmd.Flags&cache.ReadOnly != 0 {
 		plan.Sweep = nil
 	}
-	// The master of a cluster client runs a script that only reads by itself. A trial cannot track keys.
+	// For a cluster client, each master runs a read-only script locally, without a sweep. The same goes for a client
+	// with tracking on, because a sweep's trial run cannot track keys.
 	reads := p.Row(cmd, script.Shard).Flags&cache.Write == 0
 	plan.Scans = plan.Scans && to.Level >= level.SingleSweeps && p.Refuses(cmd, true) == "" &&
 		(!reads || s.sweepsAll() && s.tracking == 0)
@@ -66,10 +69,10 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	}
 }
 
-// sweepsAll reports whether the sweeps of the session cover the whole cluster.
+// sweepsAll reports whether the session's sweeps cover the entire cluster.
 func (s *Session) sweepsAll() bool { return s.seesWhole() || s.forward }
 
-// beginSweep begins a divided script. It returns false if the round has other commands.
+// beginSweep starts a divided script. It returns false if the round already has other commands.
 func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *script.SweepCall, seed uint64) bool {
 	if !r.routes.Member {
 		s.refuse(r, cmd, errNoMember)
@@ -95,18 +98,20 @@ func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *
 	return true
 }
 
-// sweeping is the joiner of a sweep whose script runs in each shard.
+// perShardSweep is the plan for a sweep whose script runs once in each shard.
 type sweeping struct {
 	division *division
 	sweep    *script.Sweep
-	routes   *Routes // at its beginning; they decide which slots it covers, unless it covers all
+	routes   *Routes // routes at the start, which select the slots to cover unless all is set
 	all      bool
-	seesAll  bool // the undivided script would see all keys that its client expects
+	seesAll  bool // the undivided script would see every key that the client expects
 
-	pinned *singleSweeping // has tried the script for each shard, and decides again after a split; may be nil
+	// pinned, if not nil, is the plan that made a trial run of the script for each shard. It takes over again after a
+	// split.
+	pinned *singleSweeping
 
-	slot      int         // the first one that it has yet to visit
-	undivided *resp.Value // the reply of a script that has turned out to be no sweep
+	slot      int         // first slot not yet visited
+	undivided *resp.Value // the reply, if the script turned out not to be a sweep
 }
 
 func (w *sweeping) covers(shard int) bool { return w.all || w.routes.Flushes(shard) }

@@ -7,35 +7,36 @@ import (
 	"duva/resp"
 )
 
-// SweepMemory divides the memory of a node among the sweeps of its clients. Any goroutine may call it.
+// SweepMemory shares a node's memory among the sweeps of its clients. Only a limited number of sweeps may be large at
+// once, and each of those holds a turn. It is safe for concurrent use.
 type SweepMemory interface {
-	// Book notes the bytes that the sweep of a client holds, and returns the most that a sweep may hold. Beyond the
-	// allowance, the sweep needs a turn first; 0: it has one.
+	// Book records how many bytes a client's sweep is using. It returns room, the maximum for any sweep, and allowance,
+	// the maximum that this sweep may use without a turn. allowance is 0 if the sweep already holds a turn.
 	Book(client, bytes int64) (room, allowance int64)
-	// TakeTurn queues a booked sweep for a turn, and reports whether it has one.
+	// TakeTurn queues a booked sweep for a turn, and reports whether the sweep now holds one.
 	TakeTurn(client int64) bool
-	// Release ends the booking of a client, if it has one.
+	// Release ends the client's booking, if any.
 	Release(client int64)
 }
 
-// unbookedSweeps is the SweepMemory of sessions without a node. Each sweep has a turn.
+// unbookedSweeps is the SweepMemory for sessions without a node. It gives every sweep a turn.
 type unbookedSweeps struct{}
 
 func (unbookedSweeps) Book(_, _ int64) (room, allowance int64) { return 64 << 20, 0 }
 func (unbookedSweeps) TakeTurn(int64) bool                     { return true }
 func (unbookedSweeps) Release(int64)                           {}
 
-// singleSweeping is the joiner of a sweep whose script runs once.
+// singleSweepPlan is the plan for a sweep whose script runs only once.
 type singleSweeping struct {
 	session  *Session
 	call     script.SweepCall
-	sweep    *script.SingleSweep // nil: it waits for a turn
-	perShard *sweeping           // takes over if the sweep asks for it
-	bounds   *resp.Bounds        // of the client's replies; may be nil
-	failed   bool                // a part has got an error
+	sweep    *script.SingleSweep // nil while waiting for a turn
+	perShard *sweeping           // takes over if the sweep falls back to running per shard
+	bounds   *resp.Bounds        // limits on the client's replies; may be nil
+	failed   bool                // a part returned an error
 }
 
-// newSingleSweeping returns the joiner for the script of a division.
+// newSingleSweepPlan returns the plan that runs the script once, with perShard as its fallback.
 func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *sweeping) *singleSweeping {
 	d := perShard.division
 	for l, slot := r.routes.Layout, 0; slot < slots; slot = l.EndSlot(l.Shard(slot)) {
@@ -59,7 +60,7 @@ func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *s
 	}
 }
 
-// singleSweeping returns the joiner of the division if it is of that type, or nil. d may be nil.
+// singleSweepPlan returns the division's plan if it has that type, or nil. d may be nil.
 func (d *division) singleSweeping() *singleSweeping {
 	if d == nil {
 		return nil
@@ -68,8 +69,8 @@ func (d *division) singleSweeping() *singleSweeping {
 	return w
 }
 
-// Sweeping reports whether EmitPart may run a script for long. An event loop must leave that to another goroutine, or
-// it would delay the entries of other nodes.
+// Sweeping reports whether EmitPart may run a script for a long time. An event loop must hand that work to another
+// goroutine, or it would delay log entries from other nodes.
 func (s *Session) Sweeping() bool {
 	if s.division == nil {
 		return false
@@ -78,15 +79,15 @@ func (s *Session) Sweeping() bool {
 	return ok && perShard.pinned != nil || s.division.singleSweeping() != nil
 }
 
-// AwaitsSweepTurn reports whether the command for which Postponed is true waits until its sweep has a turn: see
+// AwaitsSweepTurn reports whether the postponed command (see Postponed) is a sweep that is waiting for a turn. See
 // SweepMemory.
 func (s *Session) AwaitsSweepTurn() bool {
 	w := s.division.singleSweeping()
 	return w != nil && w.sweep == nil && s.pause.mode != Asleep
 }
 
-// postponesSweep reports whether the divided command is a sweep that still waits for its turn. Otherwise it begins such
-// a sweep again.
+// postponesSweep reports whether the divided command is a sweep that must keep waiting for a turn. If a waiting sweep
+// gets its turn, postponesSweep restarts it.
 func (s *Session) postponesSweep() bool {
 	if !s.AwaitsSweepTurn() {
 		return false
@@ -102,7 +103,7 @@ func (s *Session) postponesSweep() bool {
 	return false
 }
 
-// releaseSweep returns the memory of the divided command, if that is a sweep.
+// releaseSweep releases the memory booked by the divided command, if it is a sweep.
 func (s *Session) releaseSweep() {
 	if s.division.booked {
 		s.division.booked = false
@@ -110,13 +111,13 @@ func (s *Session) releaseSweep() {
 	}
 }
 
-// advance lets the sweep plan its next parts within its room.
+// advance lets the sweep plan its next parts within its memory limit.
 func (w *singleSweeping) advance() {
 	s := w.session
 	s.division.booked = true
 	room, allowance := s.shared.Sweeps.Book(s.id, w.sweep.Held())
 	if w.bounds != nil {
-		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room)) // the replies to its parts take a quarter of the room
+		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room)) // replies to parts get a quarter of room
 	}
 	w.sweep.Allowance = allowance
 	w.sweep.Advance(room)
@@ -125,7 +126,7 @@ func (w *singleSweeping) advance() {
 
 func (w *singleSweeping) next() ([][]byte, string) {
 	d, outcome := w.perShard.division, &w.sweep.Outcome
-	d.bytes = 0 // the sweep counts its own memory
+	d.bytes = 0 // the sweep does its own memory accounting
 	if !w.failed {
 		w.advance()
 		if part := w.sweep.Part(0); part != nil {
@@ -135,7 +136,7 @@ func (w *singleSweeping) next() ([][]byte, string) {
 	if outcome.Outgrown {
 		w.sweep = nil
 		w.session.shared.Sweeps.Book(w.session.id, 0)
-		return d.args, "" // this only keeps the session Pending, until postponesSweep replaces it
+		return d.args, "" // a placeholder that keeps the session Pending until postponesSweep replaces it
 	}
 	if outcome.Pinned {
 		w.perShard.pinned = w
@@ -153,7 +154,8 @@ func (w *singleSweeping) next() ([][]byte, string) {
 
 func (w *singleSweeping) beside(i int) [][]byte { return w.sweep.Part(i) }
 
-// add also takes errors, because one may be the reply of the script, and later parts of the wave may have written.
+// add also receives error replies, because an error may be the script's own reply, and later parts of the wave may have
+// written.
 func (w *singleSweeping) add(reply resp.Value) {
 	if reply.Err() == errSplit && w.sweep.Privileged() {
 		w.sweep.Skip()

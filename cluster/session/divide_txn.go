@@ -11,26 +11,28 @@ import (
 	"duva/resp"
 )
 
-// Libraries wrap the batches of a cache in transactions. If spread-keys names all keys of one, and the client watches
-// none, the session divides it by shard. Each part is a transaction, so a value never lacks its TTL:
+// Cache libraries often wrap a batch of commands in a transaction. If all of its keys match spread-keys, and the client
+// is not watching any key, the session divides the transaction by shard. Each part is itself a transaction, so a value
+// is never stored without its TTL:
 //
 //	MSET a 1 b 2, EXPIRE a 60, EXPIRE b 60   ->   MSET a 1, EXPIRE a 60   and   MSET b 2, EXPIRE b 60
 //
-// This file plans the parts and joins their replies. divide_txn_part.go runs a part.
+// This file plans the parts and merges their replies. divide_txn_part.go runs a part.
 
 const errPartlyRun = "UNKNOWN the transaction may have taken effect in only some of its shards: "
 
-// keyTest reports whether a key is of some sort under the list of a layout.
+// keyTest checks a key against a layout's spread-keys list.
 type keyTest func(l *cache.Layout, key []byte) bool
 
-// cachedKey reports whether the list names a key, or would name it without its hash tag. Braces in the key of a cache
-// often come from the text of a user, as in cache:search:{x}. They put the key into the home, but it may be in a batch.
+// cachedKey reports whether key matches spread-keys, or would match without its hash tag. Braces in a cache key often
+// come from user input, as in cache:search:{x}. They put the key in the home shard, but it can still be part of a
+// batch.
 func cachedKey(l *cache.Layout, key []byte) bool {
 	untagged, _, _ := bytes.Cut(key, []byte("{"))
 	return l.Spreads(untagged) || l.Spreads(key)
 }
 
-// divisibleKeys returns the test for the keys that the leaders accept in a divided transaction.
+// divisibleKeys returns the test for which keys the leaders accept in a divided transaction.
 func (sh *Shared) divisibleKeys() keyTest {
 	if to := sh.Routes(); to != nil && to.Level >= level.BracedBatches {
 		return cachedKey
@@ -43,7 +45,8 @@ func (sh *Shared) divisible(cmd *cache.Command, args [][]byte) bool {
 	return sh.separableOn(cmd, args, sh.divisibleKeys())
 }
 
-// separableOn reports whether a command has only keys that pass a test, and each shard can run its share by itself.
+// separableOn reports whether all of a command's keys satisfy passes, and each shard can run its share of the command
+// independently.
 func (sh *Shared) separableOn(cmd *cache.Command, args [][]byte, passes keyTest) bool {
 	if !sh.Layout.HasSpread() || cmd.Scope != cache.ScopeKeys || sh.audited[cmd.ID] {
 		return false
@@ -57,13 +60,14 @@ func (sh *Shared) separableOn(cmd *cache.Command, args [][]byte, passes keyTest)
 	return keys > 0 && (cmd.Separable(args) || !spansSlots(sh.Layout, cmd, args))
 }
 
-// divisibleTxn reports whether the open transaction has several slots, and may be divided.
+// divisibleTxn reports whether the open transaction spans several slots and may be divided.
 func (s *Session) divisibleTxn() bool {
 	indivisible := func(q queued) bool { return !s.shared.divisible(q.cmd, q.args) }
 	return s.multi.slot == manySlots && s.watches == nil && !slices.ContainsFunc(s.multi.queue, indivisible)
 }
 
-// mayDivideTxn reports whether the session has a transaction, and divides it if its commands allow that.
+// mayDivideTxn reports whether the session has an open transaction that it will divide, provided that the queued
+// commands allow it.
 func (s *Session) mayDivideTxn(to *Routes) bool {
 	plain := s.multi != nil && s.watches == nil && s.tracking == 0
 	return plain && s.sharded(to) && to.Member && to.Level >= level.Spread && s.seesWhole()
@@ -72,38 +76,38 @@ func (s *Session) mayDivideTxn(to *Routes) bool {
 // dividesTxn reports whether EXEC divides the open transaction.
 func (s *Session) dividesTxn(to *Routes) bool { return s.mayDivideTxn(to) && s.divisibleTxn() }
 
-// dividedTxn is a divided transaction that is under way. Unlike a joiner, it keeps the bytes of the replies, because
-// they may have any type.
+// dividedTxn is a divided transaction in progress. Unlike a scatterPlan, it keeps replies as raw bytes, because they
+// can be of any type.
 type dividedTxn struct {
 	layout   *cache.Layout
-	planned  cache.Layout // by which parts is sorted
+	planned  cache.Layout // the layout by which parts is grouped
 	commands []txnCommand
-	parts    [][]txnKey // that have no reply yet; the keys of each are in the order of the transaction
+	parts    [][]txnKey // parts without a reply yet, each with its keys in transaction order
 }
 
 // txnCommand is a command of a dividedTxn, with its reply so far.
 type txnCommand struct {
 	queued
-	separated bool // each key goes to its own shard; otherwise the first key stands for all
-	refused   bool // the user has lost the right to it
+	separated bool // each key goes to its own shard; otherwise the first key routes the whole command
+	refused   bool // the user no longer has permission to run the command
 
-	reply  []byte   // the last one that is no error
+	reply  []byte   // the last successful reply
 	fault  string   // the first error
-	sum    int64    // of the integers in the replies
-	values [][]byte // of a separated MGET
+	sum    int64    // sum of the integer replies
+	values [][]byte // the values, for a separated MGET
 }
 
 // txnKey is a key of a dividedTxn.
 type txnKey struct {
 	of    *txnCommand
-	place int // among the keys of the command
+	place int // index among the command's keys
 }
 
 func (k txnKey) name() []byte { return k.of.args[k.of.cmd.KeyAt(k.of.args, k.place)] }
 
 func (k txnKey) writes() bool { return k.of.cmd.Flags&cache.Write != 0 }
 
-// divideTxn begins the division of the open transaction. It returns false if the round has other commands.
+// divideTxn starts dividing the open transaction. It returns false if the round already has other commands.
 func (s *Session) divideTxn(r *Round, args [][]byte) bool {
 	if len(r.calls) > 0 {
 		return false
@@ -167,7 +171,8 @@ func (t *dividedTxn) beside(i int) [][]byte {
 	return part
 }
 
-// firstCommand returns the command of the first key, and the places of the keys that belong to it.
+// firstCommand returns the command that keys[0] belongs to, and the indexes of that command's keys at the start of
+// keys.
 func firstCommand(keys []txnKey) (c *txnCommand, places []int) {
 	c = keys[0].of
 	for i := 0; i < len(keys) && keys[i].of == c; i++ {
@@ -176,10 +181,10 @@ func firstCommand(keys []txnKey) (c *txnCommand, places []int) {
 	return c, places
 }
 
-// endTxnParts takes the replies to the next n parts of a transaction.
+// endTxnParts processes the replies to the next n parts of a transaction.
 func (d *division) endTxnParts(n int) {
 	t, replies := d.txn, d.reply
-	if d.fault != "" { // collect has dropped some bytes
+	if d.fault != "" { // collect dropped some of the bytes
 		replies = nil
 	}
 	ended := t.parts[:n]
@@ -207,7 +212,7 @@ func (d *division) endTxnParts(n int) {
 	}
 }
 
-// errorIn returns the text of a reply that is an error, or else "".
+// errorIn returns the message of an error reply, or "" for any other reply.
 func errorIn(reply []byte) string {
 	if reply[0] != '-' {
 		return ""
@@ -215,7 +220,7 @@ func errorIn(reply []byte) string {
 	return string(bytes.TrimSpace(reply[1:]))
 }
 
-// addTxnReplies passes the elements of the reply to a part to their commands.
+// addTxnReplies distributes the elements of a part's array reply to their commands.
 func addTxnReplies(keys []txnKey, array []byte) {
 	_, elements, _ := bytes.Cut(array, []byte("\n"))
 	for len(keys) > 0 {
@@ -226,7 +231,7 @@ func addTxnReplies(keys []txnKey, array []byte) {
 	}
 }
 
-// add takes the reply for some keys of the command.
+// add records the reply for the command's keys at the indexes in places.
 func (c *txnCommand) add(places []int, reply []byte) {
 	if fault := errorIn(reply); fault != "" {
 		c.fault = cmp.Or(c.fault, fault)
@@ -245,7 +250,7 @@ func (c *txnCommand) add(places []int, reply []byte) {
 	}
 }
 
-// join appends the reply to the whole command.
+// join appends the command's merged reply.
 func (c *txnCommand) join(to *resp.Reply) {
 	switch {
 	case c.fault != "" && c.reply != nil && c.cmd.Flags&cache.Write != 0:
@@ -264,8 +269,8 @@ func (c *txnCommand) join(to *resp.Reply) {
 	}
 }
 
-// concludeTxn is concludeDivision for a transaction. The calls are those of an Exec round, so that the statistics and
-// MONITOR show the client's commands.
+// concludeTxn adds the reply to a divided transaction to the round. It lays out the calls as in an Exec round, so that
+// the statistics and MONITOR show the client's commands.
 func (s *Session) concludeTxn(r *Round) {
 	d := s.division
 	answer := func(cmd *cache.Command, args [][]byte, reply func(*resp.Reply)) *call {
@@ -282,7 +287,7 @@ func (s *Session) concludeTxn(r *Round) {
 		answer(d.cmd, d.args, func(to *resp.Reply) { to.Error(d.fault) })
 	} else {
 		r.exec = exec{on: true, header: len(r.calls)}
-		r.heldKeys = maxHoldKeys // no other command joins the round
+		r.heldKeys = maxHoldKeys // keep other commands out of the round
 		answer(nil, nil, func(to *resp.Reply) { to.Array(len(d.txn.commands)) })
 		for i := range d.txn.commands {
 			c := &d.txn.commands[i]

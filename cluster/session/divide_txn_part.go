@@ -6,20 +6,21 @@ import (
 	"duva/cache"
 )
 
-// A part of a divided transaction is one command with one reply, so that it travels like the parts of other commands:
+// Each part of a divided transaction is encoded as a single command with a single reply, so that it can be routed like
+// any other part:
 //
-//	shardexec 2  3 SET a 1  3 EXPIRE a 60      the shard, then each command behind the number of its words
+//	shardexec 2  3 SET a 1  3 EXPIRE a 60      the shard, then each command preceded by its word count
 //
-// The leader of the shard turns it into a batch like that of a pipelined transaction. The batches of different shards
-// share a Spread round, and run side by side.
+// The shard's leader turns the part into a batch, as it does for a pipelined transaction. Batches for different shards
+// share a Spread round and run concurrently.
 
-// The rows of the parts. One that only reads can be repeated after a connection has failed.
+// The commands that carry parts. A read-only part can be retried after a connection failure.
 var (
 	writingTxnPart = &cache.Command{Name: "shardexec", Arity: -5, Flags: cache.Write}
 	readingTxnPart = &cache.Command{Name: "shardexec_ro", Arity: -5, Flags: cache.ReadOnly}
 )
 
-// partRows has the rows of all commands that name their shard.
+// partRows lists all commands that take a shard number as their first argument.
 var partRows = slices.Concat(cache.Parts, []*cache.Command{writingTxnPart, readingTxnPart})
 
 var execArgs = argsOf("EXEC")
@@ -28,7 +29,7 @@ const errBadTxnPart = "ERR a part of a transaction has a command that this shard
 
 func isTxnPart(cmd *cache.Command) bool { return cmd == writingTxnPart || cmd == readingTxnPart }
 
-// admitTxnPart adds a part for a shard that this node leads. It returns false if the part needs the next round.
+// admitTxnPart adds a part for a shard that this node leads. It returns false if the part must wait for the next round.
 func (s *Session) admitTxnPart(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
 	shard := ShardOf(r.routes.Layout, cmd, args)
 	onlyParts := r.kind <= Replied || r.txns.parts || s.division != nil
@@ -49,8 +50,8 @@ func (s *Session) admitTxnPart(r *Round, cmd *cache.Command, args [][]byte, seed
 	return true
 }
 
-// parseTxnPart returns the commands in the words of a part, or nil if they are not valid for the shard. It ignores
-// the level, of which the sender may have learnt first.
+// parseTxnPart decodes the commands in a part, or returns nil if they are not valid for the shard. It does not check
+// the feature level, because the sender may have learned of a new level before this node.
 func (sh *Shared) parseTxnPart(shard int, words [][]byte) (queue []queued) {
 	for len(words) > 0 {
 		n, _ := cache.ParseInt(words[0])
@@ -73,24 +74,26 @@ func (sh *Shared) parseTxnPart(shard int, words [][]byte) (queue []queued) {
 	return queue
 }
 
-// hasTxnPart reports whether batch n is a part that has yet to run, here or at another node.
+// hasTxnPart reports whether batch n is a transaction part that has yet to run, locally or on another node.
 func (r *Round) hasTxnPart(n int) bool {
 	b := &r.batches[n]
 	return b.First != nil && (r.txns.parts && b.Whole || isTxnPart(b.First.Cmd))
 }
 
-// rerouteTxnPart is Reroute for a part. Its batch has one form for this node, and another for other nodes. So the
-// division plans it again if the lead has come to this node or has left it, as after a split.
+// rerouteTxnPart implements Reroute for a transaction part. The part's batch has different forms for local and remote
+// execution. So if leadership has moved to or from this node, the division plans the part again, as it does after a
+// split.
 func (s *Session) rerouteTxnPart(r *Round, n int, giveUp bool) (waits, forward bool) {
 	b, shard := &r.batches[n], r.targets[n]
-	if b.First.Answered() { // its origin has the new values, so it must not run again, and any shard can complete it
+	// The origin has already responded to the new values, so the part must not run again. Any shard can complete it.
+	if b.First.Answered() {
 		if r.routes != nil {
 			r.retarget(n, r.routes.Heirs(shard)[0])
 		}
 		return false, false
 	}
 	text := errNoMember
-	if r.routes != nil { // else the node has left the cluster
+	if r.routes != nil { // nil if the node has left the cluster
 		text, waits = s.redirectInOrder(r.routes, writingTxnPart, [][]byte{[]byte(writingTxnPart.Name), number(shard)})
 	}
 	forward = s.forwards(text)

@@ -7,13 +7,13 @@ import (
 	"duva/resp"
 )
 
-// In a sharded cluster, FLUSHALL and FLUSHDB become one cache.ClearShard for each shard in the node's part: see
-// Route.Flushed. Those for shards of other leaders are forwarded.
+// In a sharded cluster, FLUSHALL and FLUSHDB become one cache.ClearShard for each shard that this node is responsible
+// for (see Route.Flushed). If another node leads the shard, the command is forwarded there.
 
-// Flushes reports whether FLUSHALL and FLUSHDB at this node empty a shard.
+// Flushes reports whether FLUSHALL and FLUSHDB on this node empty the shard.
 func (to *Routes) Flushes(shard int) bool { return to.Keeps(shard) || to.Shards[shard].Flushed }
 
-// routeFlush is route for FLUSHALL and FLUSHDB. They delete nothing until each of their shards has a leader.
+// routeFlush routes FLUSHALL and FLUSHDB. They delete nothing until every affected shard has a leader.
 func (s *Session) routeFlush(to *Routes) (text string, waits bool) {
 	if !to.Member {
 		return errNoMember, false
@@ -31,7 +31,8 @@ func (s *Session) routeFlush(to *Routes) (text string, waits bool) {
 	return "", false
 }
 
-// admitFlush fills the round with a FLUSHALL or FLUSHDB. A shard that this node does not lead returns its batch.
+// admitFlush fills the round with a FLUSHALL or FLUSHDB. A shard that this node does not lead will return its batch
+// unexecuted.
 func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
 	c := s.addOwn(r)
 	c.Cmd, c.Args, c.Now = cmd, args, s.micros/1000
@@ -48,13 +49,14 @@ func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
 		c := r.addCall()
 		c.Cmd, c.Args = &cache.ClearShard, clearShard(shard, flushedDatabase(r.routes, cmd, s.db))
 		c.Now, c.Client = s.micros/1000, s.id
-		c.silent, c.refused = true, true // for the statistics there is only the client's command
+		c.silent, c.refused = true, true // the statistics count only the client's command
 		c.by = r.need(shard)
 		r.batch(c, s.proto)
 	}
 }
 
-// FinishFlush appends the reply of a Flush round, all of whose batches have been run: OK, or the error of one shard.
+// FinishFlush appends the reply to a Flush round after all of its batches have run. The reply is OK, or one shard's
+// error.
 func (r *Round) FinishFlush() {
 	if r.emitted > 0 {
 		return

@@ -11,45 +11,46 @@ import (
 	"duva/resp"
 )
 
-// A forwarded pipeline stays a pipeline. Commands for the shards of other nodes join a Spread round like local ones,
-// with one batch for each shard. All commands for one leader form a leg, which travels on one connection in the
-// client's order. A round has several shards only if pipeline-order allows it (see order.go), or as a wave.
+// Forwarding preserves pipelining. Commands for shards on other nodes join a Spread round like local commands, with one
+// batch per shard. All commands for the same leader form a leg, which is sent over one connection in the client's
+// order. A round covers several shards only if pipeline-order allows it (see order.go), or if it is a wave.
 //
-// The replies of a leg are read in pieces, and only when the client has taken the earlier ones. So a client that does
-// not read costs this node one piece for each leg, and the leader treats the connection as a slow client of its own.
+// A leg's replies are read in chunks, each only after the client has consumed the earlier ones. So a client that does
+// not read costs this node one chunk per leg, and the leader treats the connection like any other slow client.
 //
-// A batch leaves its leg when the leader refuses one of its commands: see chain. The rest of it then goes through
-// Session.Reroute, like a batch that a local shard has returned.
+// A batch leaves its leg when the leader rejects one of its commands (see chain). The rest of the batch then goes
+// through Session.Reroute, like a batch that a local shard has returned.
 
-// keptLegBytes limits the buffer that a leg keeps for later rounds. A longer one is left to the garbage collector.
+// keptLegBytes is the largest buffer that a leg keeps for later rounds. A larger one is left to the garbage collector.
 const keptLegBytes = 16 << 10
 
-// Leg is the part of a Spread round that one other node runs. Different legs of a round may be used concurrently.
+// Leg is the portion of a Spread round that is forwarded to one other node. Different legs of a round may be used
+// concurrently.
 type Leg struct {
 	round   *Round
-	address string // of the leader
-	shard   int    // of the first command
-	calls   []int  // positions in Round.calls
-	next    int    // position in calls of the first command without a reply
+	address string // the leader's address
+	shard   int    // shard of the first command
+	calls   []int  // indexes into Round.calls
+	next    int    // index in calls of the first command without a reply
 
-	buffer   []byte       // first the commands, then the bytes of replies that no batch has taken yet
-	spilling bool         // the client has got the beginning of the next reply
+	buffer   []byte       // holds the request at first, then reply bytes not yet passed to a batch
+	spilling bool         // the start of the next reply has already been passed to the client
 	scanner  resp.Scanner // finds the end of that reply
-	refusal  string       // the first error for a queued command of the next transaction
+	refusal  string       // first error for a queued command of the current transaction
 }
 
 // legs tracks which batches of a round run on other nodes.
 type legs struct {
-	all       []*Leg // the unused capacity has the legs of earlier rounds
-	byBatch   []*Leg // nil or missing: the batch is local, or has left its leg
-	regrouped []int  // batches for the children of a shard that may still get a leg: see NewLeg
-	admitting bool   // the command that is being admitted is for another node
+	all       []*Leg // the spare capacity holds legs from earlier rounds, for reuse
+	byBatch   []*Leg // nil or out of range if the batch is local or has left its leg
+	regrouped []int  // batches created by a shard split that may still get a leg; see NewLeg
+	admitting bool   // the command being admitted is for another node
 }
 
 // Legs returns the parts of a Spread round that other nodes run.
 func (r *Round) Legs() []*Leg { return r.legs.all }
 
-// LegOf returns the leg that has the next reply of batch n, or nil.
+// LegOf returns the leg that will deliver the next reply for batch n, or nil.
 func (r *Round) LegOf(n int) *Leg {
 	if n >= len(r.legs.byBatch) {
 		return nil
@@ -57,14 +58,16 @@ func (r *Round) LegOf(n int) *Leg {
 	return r.legs.byBatch[n]
 }
 
-// joinsLeg reports whether a command for another node can travel with others. If not, it gets a Forward round.
+// joinsLeg reports whether a command for another node can be pipelined with others. If not, it gets its own Forward
+// round.
 func (s *Session) joinsLeg(to *Routes, cmd *cache.Command, args [][]byte) bool {
 	plain := cmd.Scope == cache.ScopeScript || cmd.Scope == cache.ScopeKeys && cmd.HasKeys() && !cmd.Blocks(args)
 	plain = plain || s.Glancing() || isTxnPart(cmd)
 	return plain && to.Level >= level.Pipelines && (s.division == nil || s.division.wave() != nil) && s.tracking == 0
 }
 
-// admitToLeg adds a command for another node to the round. It returns false if the command needs the next round.
+// admitToLeg adds a command for another node to the round. It returns false if the command must wait for the next
+// round.
 func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed uint64) (admitted bool) {
 	r.legs.admitting = true
 	if cmd.Scope == cache.ScopeScript {
@@ -81,7 +84,7 @@ func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed u
 	return true
 }
 
-// forwardFrom adds the calls from a position on to the legs of their batches.
+// forwardFrom adds each call from index first onward to its batch's leg.
 func (r *Round) forwardFrom(first int) {
 	for i := first; i < len(r.calls); i++ {
 		if n := r.calls[i].by; n != own {
@@ -91,7 +94,8 @@ func (r *Round) forwardFrom(first int) {
 	}
 }
 
-// leaveLeg removes batch n from its leg. The batches of pipelined transactions have one shard, so all of them leave.
+// leaveLeg removes batch n from its leg. With pipelined transactions, all batches are for the same shard, so all of
+// them leave.
 func (r *Round) leaveLeg(n int) {
 	r.legs.byBatch[n] = nil
 	if r.txns.on {
@@ -99,7 +103,7 @@ func (r *Round) leaveLeg(n int) {
 	}
 }
 
-// mixes reports whether the command that is being admitted would make the batch of a shard partly local.
+// mixes reports whether admitting the current command would mix local and forwarded commands in the shard's batch.
 func (r *Round) mixes(shard int) bool {
 	if r.kind != Spread || shard == several || !r.needs(shard) {
 		return false
@@ -107,7 +111,7 @@ func (r *Round) mixes(shard int) bool {
 	return r.legs.admitting != (r.LegOf(int(r.numbers[shard])-1) != nil)
 }
 
-// legFor returns the leg to the leader of batch n, which it adds if need be.
+// legFor returns the leg to the leader of batch n's shard, creating it if necessary.
 func (r *Round) legFor(n int) *Leg {
 	if leg := r.LegOf(n); leg != nil {
 		return leg
@@ -132,11 +136,13 @@ func (r *Round) addLeg(shard int) *Leg {
 	return l.all[i]
 }
 
-// longLegs is the number of legs from which the batches of a long round get no new ones: each keeps a connection.
+// longLegs is the number of legs at which NewLeg stops adding legs for a long round, because each leg ties up a
+// connection.
 const longLegs = 8
 
-// NewLeg adds a leg for batch n, which Reroute wants to be forwarded after a split, or in a long round. So a pipeline
-// stays one. It returns nil if the commands must travel one by one. A batch gets one such leg for each split.
+// NewLeg adds a leg for batch n after Reroute has asked to forward it, so that the batch stays pipelined. This applies
+// after a shard split, once per batch and split, and in long rounds. NewLeg returns nil if the commands must be
+// forwarded one at a time.
 func (s *Session) NewLeg(r *Round, n int) *Leg {
 	if !slices.Contains(r.legs.regrouped, n) && (len(r.calls) <= maxCalls || len(r.legs.all) >= longLegs) {
 		return nil
@@ -158,7 +164,7 @@ func (s *Session) NewLeg(r *Round, n int) *Leg {
 	return r.legs.assign(n, leg)
 }
 
-// assign makes a leg that of batch n, and returns it.
+// assign makes leg the leg for batch n, and returns it.
 func (l *legs) assign(n int, leg *Leg) *Leg {
 	for len(l.byBatch) <= n {
 		l.byBatch = append(l.byBatch, nil)
@@ -180,8 +186,8 @@ func (l *legs) reset() {
 // Shard returns a shard whose leader runs the leg.
 func (l *Leg) Shard() int { return l.shard }
 
-// Commands returns the request for the other node, the number of its replies, and their version of RESP. The replies
-// may overwrite the request.
+// Commands returns the request to send to the other node, the number of replies to expect, and their RESP version. The
+// replies may overwrite the request's buffer.
 func (l *Leg) Commands(s *Session) (request []byte, n int, proto int8) {
 	request = l.appendChain(l.buffer)
 	for _, i := range l.calls {
@@ -195,13 +201,13 @@ func (l *Leg) Commands(s *Session) (request []byte, n int, proto int8) {
 	return request, len(l.calls), l.round.batches[l.round.calls[l.calls[0]].by].Reply.Proto
 }
 
-// Absorb hands the complete replies at the start of received to their batches, and keeps the rest. spent is the time
-// for which the leg has waited for them.
+// Absorb passes the complete replies at the start of received to their batches, and buffers the rest. spent is how long
+// the leg waited for them.
 func (l *Leg) Absorb(received []byte, spent time.Duration) {
 	rest := received
 	for l.next < len(l.calls) && !l.spilling {
 		var scanner resp.Scanner
-		n, done, _ := scanner.Scan(rest) // the connection has checked the syntax
+		n, done, _ := scanner.Scan(rest) // the connection has already checked the syntax
 		if !done {
 			break
 		}
@@ -211,7 +217,7 @@ func (l *Leg) Absorb(received []byte, spent time.Duration) {
 	l.buffer = append(received[:0], rest...)
 }
 
-// answer takes the reply to the next command.
+// answer records the reply to the leg's next command.
 func (l *Leg) answer(reply []byte, spent time.Duration) {
 	r := l.round
 	c := &r.calls[l.calls[l.next]]
@@ -235,12 +241,13 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 	b.Ran++
 }
 
-// Spill continues a leg after Resume has named one of its batches. A long reply goes straight to out, as far as it has
-// arrived. If starved is true, append more bytes of the connection to unused, and pass the result to Absorb.
+// Spill continues a leg after Resume has returned one of its batches. A long reply is streamed directly to out as it
+// arrives. If starved is true, the caller must append more bytes from the connection to unused, and pass the result to
+// Absorb.
 func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 	r := l.round
 	for n, leg := range r.legs.byBatch {
-		if leg == l { // all its replies so far precede the one that is missing, so they have been emitted
+		if leg == l { // the batch's replies all precede the missing one, so they have been emitted
 			r.recycle(n)
 		}
 	}
@@ -248,7 +255,8 @@ func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 		return l.buffer, true
 	}
 	n, done, _ := l.scanner.Scan(l.buffer)
-	due := l.calls[l.next] == r.emitted || r.continuesExec(l.calls[l.next]) // the reply to EXEC begins at its header
+	// The reply to EXEC starts at the transaction's header call.
+	due := l.calls[l.next] == r.emitted || r.continuesExec(l.calls[l.next])
 	if due && !r.calls[r.emitted].silent {
 		out.Raw(l.buffer[:n])
 	}
@@ -261,9 +269,9 @@ func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 	return l.buffer, !done
 }
 
-// Fail ends a starved leg whose connection has failed. sent is false if the other node has surely run nothing. If the
-// remaining commands can be repeated, their batches leave the leg. Otherwise the round emits nothing more, and the
-// result is true: disconnect the client, because a later reply would take the place of a missing one.
+// Fail ends a starved leg whose connection has failed. sent is false if the other node cannot have run anything. If the
+// remaining commands are safe to retry, their batches leave the leg. Otherwise the round emits nothing more and Fail
+// returns true. The caller must then disconnect the client, which would mistake a later reply for the missing one.
 func (l *Leg) Fail(sent bool) (lost bool) {
 	r := l.round
 	lost = l.spilling || sent && slices.ContainsFunc(l.calls[l.next:], func(i int) bool {
@@ -285,25 +293,25 @@ func (l *Leg) Fail(sent bool) (lost bool) {
 }
 
 const (
-	// chainWord begins a leg on the connection to its leader: CHAIN number-of-commands [shard ...]. It has no reply.
+	// chainWord announces a leg to the leader, as CHAIN number-of-commands [shard ...]. It has no reply.
 	chainWord = "chain"
 
 	// errChainBroken replaces MOVED in a chain.
 	errChainBroken = "MOVED the pipeline must continue at the next leader"
 )
 
-// chain is a Leg as the node that runs it sees it. Once this node has refused a command because it does not lead the
-// shard, it refuses the later commands for that shard, too. Otherwise it could win the lead in between, and they would
-// overtake the refused command, which the sender repeats.
+// chain is the receiving node's view of a Leg. Once this node rejects a command because it does not lead the shard, it
+// rejects all later commands for that shard too. Otherwise it could become leader in between, and those commands would
+// overtake the rejected one, which the sender retries.
 //
-// The sender repeats all later commands of the shard as it knows it. So if it does not know of a split, none of them
-// may run: one child could refuse a command while the other runs the next.
+// The sender retries all later commands for the shard according to its own layout. So if the sender is unaware of a
+// split, none of them may run, because one child shard could reject a command while the other runs the next.
 type chain struct {
-	left   int   // commands that have not been parsed; -1: the last command did not belong to the chain
-	broken []int // shards with a refused command
-	born   []int // the shards of the leg that splits have created
+	left   int   // commands not yet parsed, or -1 if the last command was outside the chain
+	broken []int // shards for which a command was rejected
+	born   []int // the leg's shards that the sender knows were created by splits
 
-	past    []byte // the argument of the last pastWord, which also precedes single commands
+	past    []byte // argument of the last pastWord, which is also sent outside chains
 	newPast bool   // see TakeNewPast
 }
 
@@ -329,7 +337,8 @@ func appendNumber(to []byte, n int) []byte {
 	return resp.AppendBulk(to, strconv.AppendInt(digits[:0], int64(n), 10))
 }
 
-// beginsChain takes each command of another node, and reports whether it is chainWord.
+// beginsChain is called for every command from another node. It reports whether the command is chainWord, and updates
+// the chain.
 func (s *Session) beginsChain(args [][]byte) bool {
 	if len(args) < 2 || string(args[0]) != chainWord {
 		if s.chain != nil {
@@ -350,7 +359,7 @@ func (s *Session) beginsChain(args [][]byte) bool {
 	return true
 }
 
-// redirectInOrder is redirect for a command that may belong to a chain.
+// redirectInOrder wraps redirect, and also enforces the ordering rules of a chain.
 func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	text, waits = s.redirect(to, cmd, args)
 	if !s.chained() || text == "" && len(s.chain.broken) == 0 && !to.HasSplit() {
@@ -359,7 +368,8 @@ func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte)
 	if cmd == s.shared.exec && s.multi != nil && len(s.multi.queue) > 0 {
 		cmd, args = s.multi.queue[0].cmd, s.multi.queue[0].args
 	}
-	if cmd.Scope == cache.ScopeSession { // it has no shard, and a refused MULTI would let its commands run singly
+	// Such a command has no shard. Also, rejecting MULTI would let the commands after it run outside a transaction.
+	if cmd.Scope == cache.ScopeSession {
 		return text, waits
 	}
 	l, shard := to.Layout, ShardOf(to.Layout, cmd, args)
@@ -372,8 +382,8 @@ func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte)
 	return s.breakChainOf(shard, text), waits
 }
 
-// breakChainOf takes the error of a command for a shard, and replaces it if the sender of a chain will repeat the
-// command.
+// breakChainOf checks the error text for a command on a shard. If the command is in a chain and the sender will retry
+// it, breakChainOf marks the shard as broken and returns errChainBroken. Otherwise it returns text.
 func (s *Session) breakChainOf(shard int, text string) string {
 	if !s.chained() || text == "" || !strings.HasPrefix(s.worded(text), "MOVED ") {
 		return text

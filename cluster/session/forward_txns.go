@@ -12,17 +12,18 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Pipelined transactions for a shard of another node have the same batches as those for this node: see
-// pipelined_txns.go. All batches of the round form one leg, in which the header of a transaction travels as MULTI:
+// Pipelined transactions for a shard on another node use the same batches as local ones (see pipelined_txns.go). All
+// batches of the round form one leg, in which each transaction's header call is sent as MULTI:
 //
 //	calls     header   INCR a    INCR b    EXEC
 //	request   MULTI    INCR a    INCR b    EXEC
 //	replies   +OK      +QUEUED   +QUEUED   *2 :1 :1
 //
-// The leader lets them share a log entry. If it breaks the chain, the session readmits the rest of the round.
+// The leader lets the transactions share a log entry. If it breaks the chain, the session readmits the rest of the
+// round.
 //
-// Such a round has no scripts. The leader may have to readmit its commands, too, and a script would then have lost the
-// conditions that ForwardArgs has added.
+// Such a round contains no scripts. The leader may also have to readmit the commands, and a script would then lose the
+// conditions that ForwardArgs added.
 
 var multiArgs = argsOf("MULTI")
 
@@ -34,7 +35,7 @@ func (s *Session) chainsTxn(r *Round) bool {
 	return r.txns.on || !slices.ContainsFunc(r.calls, func(c call) bool { return c.by != own && runsScript(c.Cmd) })
 }
 
-// runsScript reports whether the row of a call is that of a script.
+// runsScript reports whether row, a call's command, runs a script.
 func runsScript(row *cache.Command) bool {
 	p, _ := script.Of(row)
 	return p != nil
@@ -43,13 +44,14 @@ func runsScript(row *cache.Command) bool {
 // forwardsTxns reports whether the round has pipelined transactions for another node.
 func (r *Round) forwardsTxns() bool { return r.txns.on && len(r.legs.all) > 0 }
 
-// answerTxn takes the reply to call i, which belongs to a transaction. It is nil if Spill has passed it to the client.
+// answerTxn records the reply to call i, which is part of a transaction. reply is nil if Spill has already streamed it
+// to the client.
 func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
 	r, fault := l.round, ""
 	if reply != nil {
 		fault = errorIn(reply)
 	}
-	if strings.HasPrefix(fault, errChainBroken) { // an XREAD appends its ids
+	if strings.HasPrefix(fault, errChainBroken) { // a prefix, because XREAD appends its IDs
 		r.leaveLeg(r.calls[i].by)
 		return
 	}
@@ -65,7 +67,7 @@ func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
 	if fault == "" {
 		takeExecReply(b, calls, reply)
 	} else {
-		if l.refusal != "" { // the client has got QUEUED, so only EXEC can give the reason
+		if l.refusal != "" { // the client already got QUEUED, so only EXEC can report the reason
 			fault = discarded(l.refusal)
 		}
 		r.failTxn(calls, r.calls[i].Cmd, fault)
@@ -76,7 +78,8 @@ func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
 // precedesExec reports whether call i is the header or a queued command of a transaction.
 func (r *Round) precedesExec(i int) bool { return i+1 < len(r.calls) && r.continuesExec(i+1) }
 
-// takeExecReply divides the reply to a transaction among its calls, so that the statistics see the failed ones.
+// takeExecReply splits the reply to EXEC among the transaction's calls, so that the statistics can count the failed
+// ones.
 func takeExecReply(b *cache.Batch, calls []call, reply []byte) {
 	b.Reply.Vital = txnWrites(b)
 	line := bytes.IndexByte(reply, '\n') + 1
@@ -94,7 +97,7 @@ func takeExecReply(b *cache.Batch, calls []call, reply []byte) {
 	b.Reply.Vital, b.Ran = false, len(calls)
 }
 
-// txnWrites reports whether the batch of a transaction that has no reply yet has a write.
+// txnWrites reports whether b, the batch of a transaction that has no reply yet, contains a write.
 func txnWrites(b *cache.Batch) bool {
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd.Flags&cache.Write != 0 {

@@ -7,7 +7,7 @@ import (
 	"duva/cluster/internal/command/rename"
 )
 
-// The reasons why commands of Redis and Valkey are left out.
+// Reasons why some Redis and Valkey commands are not supported.
 const (
 	noArrays     = "Duva has no arrays: use a list or a hash"
 	noMigration  = "no slot ever changes its shard, and the cluster moves the shards itself: see CLUSTER MOVES"
@@ -15,8 +15,8 @@ const (
 	noRedisLinks = "Duva is no replica of Redis. To copy the keys of a Redis server, send IMPORT FROM host port"
 )
 
-// omitted has the commands of Redis and Valkey that are left out on purpose. They have no rows, so that libraries which ask COMMAND do
-// not count on them.
+// omitted maps each Redis or Valkey command that is deliberately unsupported to the reason. These commands are not in
+// the command table, so that libraries which check COMMAND do not rely on them.
 var omitted = func() map[string]string {
 	reasons := map[string]string{}
 	for reason, names := range map[string]string{
@@ -38,11 +38,11 @@ var omitted = func() map[string]string {
 	return reasons
 }()
 
-// longestOmitted is more than the length of any word in omitted.
+// maxOmittedWord exceeds the length of every word in omitted, so longer arguments can be truncated before the lookup.
 const longestOmitted = 32
 
-// omission returns the error for a command that is left out on purpose, or "". It begins like the error for any unknown command, which
-// libraries look for.
+// omission returns the error for a deliberately unsupported command, or "". The error starts like any unknown-command
+// error, because libraries look for that prefix.
 func omission(args [][]byte) string {
 	word := func(i int) string { return strings.ToLower(string(args[i][:min(len(args[i]), longestOmitted)])) }
 	if reason := omitted[word(0)]; reason != "" {
@@ -58,16 +58,16 @@ func omission(args [][]byte) string {
 
 var restoreName = []byte("restore")
 
-// unalias turns RESTORE-ASKING, which MIGRATE of a Redis Cluster sends, into RESTORE. The alias has no row: so the ACL
-// rules for RESTORE cover it, and neither the log nor a node of an older release ever sees it.
+// unalias rewrites RESTORE-ASKING, which MIGRATE sends in a Redis Cluster, to RESTORE. The alias is not in the command
+// table, so the ACL rules for RESTORE apply to it, and it never reaches the log or a node on an older release.
 func (s *Session) unalias(args [][]byte) {
 	if cache.Is(args[0], rename.RestoreAlias) && s.shared.Names.AllowsAlias() {
 		args[0] = restoreName
 	}
 }
 
-// rename gives a command its name in the table. If clients must not use the name, it replies as for any unknown
-// command, and returns false.
+// rename resolves a name set with rename-command to the name in the command table. If clients may not use the name,
+// rename adds an unknown-command error and returns false.
 func (s *Session) rename(r *Round, args [][]byte) bool {
 	if name := s.shared.Names.Resolve(args[0]); name != nil {
 		args[0] = name

@@ -8,38 +8,39 @@ import (
 	"duva/cluster/internal/command/trait"
 )
 
-// Other clients must see the commands of a pipeline take effect in their order. Rounds run one after another, and so do
-// the commands of a batch. That leaves the Spread rounds with several batches.
+// Other clients must see a pipeline's commands take effect in order. Rounds run sequentially, and so do the commands
+// within a batch, so only Spread rounds with several batches need care.
 //
-// Shards of a cluster have no common order, so there a round has one batch, unless the client is meant to know shards.
-// For reads see parallel_read.go, and for the writes of a cache see joinsSpreadWrites.
+// In a cluster, there is no ordering across shards, so a round has a single batch unless the client is expected to be
+// aware of shards. The exceptions are reads (see parallel_read.go) and cache writes (see joinsSpreadWrites).
 //
-// On a standalone server the driver lets all batches take effect at one instant. But a batch may stop halfway, at long
-// replies or at a long command, when others have run later commands. So such a round is of one of two sorts:
+// On a standalone server, the driver makes all batches take effect at the same instant. But one batch may pause
+// partway, for long replies or a long command, after other batches have already run later commands. So a round with
+// several batches must meet one of two conditions:
 //
-//	it only reads            the later commands can run again: see Round.Serialize
-//	all commands are brief   no batch needs to stop
+//	it only reads            the later commands can run again; see Round.Serialize
+//	all commands are brief   no batch needs to pause
 
-// traits say what a command, or some command of a round, may do.
+// traits is a set of flags that describe a command, or the union of those flags for a round.
 type traits uint8
 
 const (
-	acts      traits = 1 << iota // it has an effect, so it must not run twice
-	logs                         // it passes the log, if there is one
-	lasts                        // it is not brief: it may take long, or have a long reply
-	fetches                      // its reply is a string value
-	asksFetch                    // it fetches if it has the option GET
+	acts      traits = 1 << iota // has side effects, so it must not run twice
+	logs                         // goes through the log, if there is one
+	lasts                        // not brief: may run for a long time or have a long reply
+	fetches                      // replies with a string value
+	asksFetch                    // like fetches, but only with the GET option
 	unbounded                    // see script.Unbounded
-	glances                      // it is a fast read of keys or of the clock, although it may not be brief
-	unordered                    // the round writes only spread keys, of several shards: see joinsSpreadWrites
+	glances                      // a fast read of a key or the clock, though not necessarily brief
+	unordered                    // the round writes only spread keys, in several shards; see joinsSpreadWrites
 )
 
 const (
 	briefArgs    = 1024 // a command with more arguments is not brief
-	briefFetches = 32   // string values in the replies of a round that cannot stop; the next one begins another round
+	briefFetches = 32   // maximum string values fetched by a round that cannot pause; more start a new round
 )
 
-// traitsOf returns the traits of all commands, by their ids.
+// traitsOf returns the traits of every command, indexed by command ID.
 func traitsOf(table *cache.Table) []traits {
 	all := make([]traits, len(table.All()))
 	for id, cmd := range table.All() {
@@ -55,7 +56,8 @@ func traitsOf(table *cache.Table) []traits {
 		if cmd.Flags&fastRead == fastRead && cmd.HasOneKey() || cmd.Has(trait.TellsTime) {
 			all[id] |= glances
 		}
-		if cmd.Flags&(cache.Write|cache.MayReplicate) != 0 || cmd.Scope == cache.ScopeScript { // any script may publish
+		// Any script may publish.
+		if cmd.Flags&(cache.Write|cache.MayReplicate) != 0 || cmd.Scope == cache.ScopeScript {
 			all[id] |= acts
 		}
 	}
@@ -73,21 +75,22 @@ func (s *Session) ordersShards() bool {
 	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load() && s.division == nil
 }
 
-// keepsOrder reports whether a command for a target can join the round, and notes its traits if so.
+// keepsOrder reports whether a command for target can join the round without breaking pipeline order. If so, it adds
+// the command's traits to the round.
 func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
 	if (cmd.Handler != nil || r.traits&unbounded != 0) && !s.keepsTTLs(r, target, cmd, args) {
 		return false
 	}
 	if r.routes != nil {
 		if r.publishes && r.spreadsWith(target) && script.MayPublish(cmd, args) {
-			return false // the messages of a client keep their order
+			return false // a client's messages must stay in order
 		}
 		return !r.spreadsWith(target) ||
 			!r.txns.on && (!s.ordersShards() || s.joinsSpreadWrites(r, cmd, args) || s.joinsParallelRead(r, cmd, args))
 	}
 	t := s.shared.traits[cmd.ID]
 	if t&lasts != 0 {
-		if p, _ := script.Of(cmd); p != nil { // the rows of scripts share an id
+		if p, _ := script.Of(cmd); p != nil { // scripts share a command ID, so look at the script itself
 			t = s.shared.scriptTraits(p)
 		}
 	}
@@ -108,8 +111,9 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 	return true
 }
 
-// joinsSpreadWrites reports whether a command may join a round for another shard, because it and all earlier ones write
-// spread keys. Any other command waits for the next round, so a job never overtakes the values before it.
+// joinsSpreadWrites reports whether a command may join a round for a different shard, because it and all earlier
+// commands only write spread keys. Any other command waits for the next round, so that a queued job never overtakes the
+// values written before it.
 func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte) bool {
 	if !s.shared.byHome.Load() || !s.shared.writesSpreadKeys(cmd, args) {
 		return false
@@ -122,19 +126,20 @@ func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte)
 	return true
 }
 
-// writesSpreadKeys reports whether a command is a plain write of named keys. A key that its hash tag keeps in the home
-// does not count, because it may be a queue.
+// writesSpreadKeys reports whether a command is a plain write whose keys all match spread-keys. A key that a hash tag
+// keeps in the home shard does not qualify, because it may be a queue.
 func (sh *Shared) writesSpreadKeys(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Flags&cache.Write != 0 && !runsScript(cmd) && sh.separableOn(cmd, args, (*cache.Layout).Spreads)
 }
 
-// keepsTTLs is keepsOrder for a command whose TTL could run out while an earlier script runs on another target. In a
-// cluster, unbounded scripts do not wait for each other: that would cost a commit for each, and their own run time
-// counts towards their TTLs in any case.
+// keepsTTLs is the part of keepsOrder that holds back a command whose TTL could expire while an earlier script is still
+// running on another target. In a cluster, unbounded scripts do not wait for each other, because that would cost one
+// commit per script, and their own running time counts against their TTLs anyway.
 func (s *Session) keepsTTLs(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
 	lasting := cmd.Handler != nil && script.Unbounded(cmd, args)
 	if r.traits&unbounded != 0 && r.spreadsWith(target) && script.UsesTime(cmd, args) {
-		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !lasting { // a journal gets one batch
+		// With a write-ahead log, the round runs as a single batch anyway.
+		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !lasting {
 			return false
 		}
 	}
@@ -144,15 +149,15 @@ func (s *Session) keepsTTLs(r *Round, target int, cmd *cache.Command, args [][]b
 	return true
 }
 
-// scriptTraits returns the traits of a script. It is brief if it only runs a few brief commands. TIME and PUBLISH are
-// not among those, because they would show in which order the batches of a round run.
+// scriptTraits returns a script's traits. A script is brief if it runs only a few brief commands. TIME and PUBLISH do
+// not count as brief, because they would reveal the order in which a round's batches run.
 func (sh *Shared) scriptTraits(p *script.Script) traits {
 	if !p.Straight() {
 		return acts | lasts
 	}
 	t := acts
 	for _, cmd := range p.Commands {
-		if cmd.Has(cache.GetsField) { // a script copies a string, too, so HGET costs no more than GET
+		if cmd.Has(cache.GetsField) { // scripts copy strings too, so HGET costs no more than GET
 			t |= fetches
 		} else {
 			t |= sh.traits[cmd.ID]
@@ -166,17 +171,18 @@ func (sh *Shared) scriptTraits(p *script.Script) traits {
 
 func isGet(option []byte) bool { return cache.Is(option, "get") }
 
-// spreadsWith reports whether the round would have several targets with a command for this one.
+// spreadsWith reports whether adding a command for target would leave the round with several targets.
 func (r *Round) spreadsWith(target int) bool {
 	return r.kind == Spread && (len(r.targets) > 1 && !r.txns.on || r.targets[0] != target)
 }
 
-// Repeatable reports whether a Spread round of a standalone server only reads. If not, and if it has several batches,
-// all its commands are brief.
+// Repeatable reports whether a Spread round on a standalone server is read-only. If it is not, and it has several
+// batches, then all of its commands are brief.
 func (r *Round) Repeatable() bool { return r.traits&acts == 0 }
 
-// Serialize turns the rest of a Spread round of a standalone server into a Hold round. Commands whose replies have not
-// been emitted run again, so the round must be Repeatable if any has run. Call it before the round, or after Resume.
+// Serialize converts the rest of a Spread round on a standalone server into a Hold round. Commands whose replies have
+// not been emitted run again, so the round must be Repeatable if any of them has already run. Call it before the round
+// starts, or after Resume.
 func (r *Round) Serialize() {
 	for n := range r.used() {
 		b := &r.batches[n]

@@ -9,51 +9,54 @@ import (
 	"duva/resp"
 )
 
-// A forwarded pipeline keeps its order, so each change of shard costs a round trip. Consecutive reads avoid that: they
-// go to all their shards at once, and a second request checks that no key has changed meanwhile, as in optimistic
-// concurrency control. Without that check, a client could see a later write and miss an earlier one. The two waves are:
+// A forwarded pipeline preserves its order, so every switch to another shard costs a round trip. Consecutive reads
+// avoid that cost with optimistic concurrency control: they go to all their shards at once, and a second request
+// validates that no key has changed in the meantime. Without validation, a client could see a later write but miss an
+// earlier one. There are two waves:
 //
-//  1. Each shard gives a stamp, and runs its reads.
-//  2. When all have answered, each shard says which of the keys are the same as at its stamp: see cache/shard_stamp.go.
+// First, each shard returns a stamp and runs its reads. Then, once all shards have replied, each reports which of the
+// keys are unchanged since its stamp (see cache/shard_stamp.go).
 //
-// All values of unchanged keys existed at the instant between the waves, so nobody can tell in which order they were
-// read. The client gets the replies before the first read that may be outdated or has failed. The others run again.
+// The values of all unchanged keys coexisted at the instant between the waves, so the order in which they were read is
+// unobservable. The client gets the replies up to the first read that failed or may be stale. The remaining reads run
+// again.
 //
-// The session finds the reads by admitting them to a round, and readmits them instead of running it.
+// To find a sequence of reads, the session admits them to a round, and then readmits them instead of running that
+// round.
 
 // Limits of a parallelRead.
 const (
 	maxParallelReads = 1000
-	maxParallelBytes = 1 << 20 // of the replies; it drops the later ones
-	minShardChanges  = 3       // reads with fewer changes of shard run in their order, which is as fast
+	maxParallelBytes = 1 << 20 // total size of the replies; later ones are dropped
+	minShardChanges  = 3       // with fewer switches between shards, reading in order is just as fast
 )
 
-// parallelRead has some reads at the beginning of readmission.calls.
+// parallelRead runs the reads at the start of readmission.calls in parallel.
 type parallelRead struct {
-	reads  []plannedRead // that may still be valid
+	reads  []plannedRead // the reads that may still be valid
 	shards []readShard
-	parts  [][][]byte // of the present wave
-	done   int        // number of those that have replied
-	second bool       // the wave
+	parts  [][][]byte // the commands of the current wave
+	done   int        // number of parts that have a reply
+	second bool       // the current wave is the second one
 }
 
 type plannedRead struct {
 	cmd   *cache.Command
 	args  [][]byte
-	shard int // place in parallelRead.shards
+	shard int // index into parallelRead.shards
 	reply []byte
 }
 
 type readShard struct {
 	number   int
-	question [][]byte // for the second wave; nil: the shard has given no stamp
-	readers  []int    // for each key of the question, the place of its read
+	question [][]byte // command for the second wave; nil if the shard returned no stamp
+	readers  []int    // for each key in validation, the index of its read
 }
 
 // readsInParallel reports whether a command may be part of a parallelRead. cmd may be nil.
 func (s *Session) readsInParallel(cmd *cache.Command, args [][]byte) bool {
 	if cmd == nil || cmd != s.shared.Table.Lookup(args[0]) || cmd.Sub != nil || !cmd.AllowsArity(len(args)) {
-		return false // that includes scripts, and OBJECT, which would notice later reads
+		return false // this also excludes scripts, and OBJECT, which would observe later reads
 	}
 	keys, _ := cmd.CountKeys(args)
 	reads := cmd.Flags&cache.ReadOnly != 0 && s.shared.traits[cmd.ID]&acts == 0 && !cmd.Blocks(args)
@@ -61,7 +64,7 @@ func (s *Session) readsInParallel(cmd *cache.Command, args [][]byte) bool {
 		s.allows(cmd, args)
 }
 
-// joinsParallelRead reports whether a command may join a round for another shard, because the round will become a
+// joinsParallelRead reports whether a command may join a round for a different shard, because the round will become a
 // parallelRead.
 func (s *Session) joinsParallelRead(r *Round, cmd *cache.Command, args [][]byte) bool {
 	plain := s.readmitted == nil && s.audit == nil && s.tracking == 0 && !s.readOnly && !r.silence
@@ -73,7 +76,8 @@ func (s *Session) joinsParallelRead(r *Round, cmd *cache.Command, args [][]byte)
 	return r.parallelReads
 }
 
-// beginParallelRead begins a parallelRead at the next readmitted commands, and reports whether one is worthwhile.
+// beginParallelRead starts a parallelRead with the next readmitted commands if that is worthwhile, and reports whether
+// it did.
 func (s *Session) beginParallelRead(to *Routes) bool {
 	t := s.readmitted
 	if t.parallel == 0 || len(t.calls) == 0 || t.calls[0].ran() || to == nil {
@@ -104,7 +108,8 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 	return true
 }
 
-// placeOf returns the place of a shard. A new one is asked for its stamp.
+// placeOf returns a shard's index in g.shards. If the shard is new, placeOf adds it, along with a request for its
+// stamp.
 func (g *parallelRead) placeOf(shard int) int {
 	if i := slices.IndexFunc(g.shards, func(sh readShard) bool { return sh.number == shard }); i >= 0 {
 		return i
@@ -114,11 +119,12 @@ func (g *parallelRead) placeOf(shard int) int {
 	return len(g.shards) - 1
 }
 
-// Glancing reports whether the parts of the present round include reads that the client has sent.
+// Glancing reports whether the current round belongs to a parallel read, whose parts include the client's own read
+// commands.
 func (s *Session) Glancing() bool { return s.division != nil && s.division.parallel != nil }
 
-// emitParallelRead is the end of EmitPart for a parallelRead. It gives up the rest of a round whose replies are too
-// long.
+// emitParallelRead finishes EmitPart for a parallelRead. If the replies are too long, it abandons the rest of the
+// round.
 func (s *Session) emitParallelRead(r *Round, more bool) bool {
 	d, g := s.division, s.division.parallel
 	if more && d.fault == "" && d.bytes <= maxParallelBytes {
@@ -149,11 +155,11 @@ func (s *Session) emitParallelRead(r *Round, more bool) bool {
 	for i, read := range g.reads {
 		s.readmitted.calls[i].cmd, s.readmitted.calls[i].reply = read.cmd, read.reply
 	}
-	s.division, s.readmitted.parallel = nil, 2*len(g.reads) // so the reads in vain are in proportion to the others
+	s.division, s.readmitted.parallel = nil, 2*len(g.reads) // keeps wasted reads proportional to useful ones
 	return false
 }
 
-// take takes the reply to the next part.
+// addReply processes the reply to the next part.
 func (g *parallelRead) take(reply []byte) {
 	i := g.done
 	g.done++
@@ -177,10 +183,10 @@ func (g *parallelRead) take(reply []byte) {
 	}
 }
 
-// keep gives up all reads but the first n.
+// truncate discards all but the first n reads.
 func (g *parallelRead) keep(n int) { g.reads = g.reads[:min(n, len(g.reads))] }
 
-// giveUpWave ends a wave whose remaining replies will not come.
+// giveUpWave ends a wave whose remaining replies will never arrive.
 func (g *parallelRead) giveUpWave() {
 	if g.done < len(g.parts) {
 		g.keep(max(0, g.done-len(g.shards)))
@@ -188,7 +194,7 @@ func (g *parallelRead) giveUpWave() {
 	}
 }
 
-// ask plans the second wave.
+// planValidation plans the second wave.
 func (g *parallelRead) ask() {
 	for i, read := range g.reads {
 		sh := &g.shards[read.shard]

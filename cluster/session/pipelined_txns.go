@@ -6,32 +6,33 @@ import (
 	"duva/cache"
 )
 
-// Each Exec round waits for a log entry, so a pipeline of 100 transactions would take 100 round trips to the majority.
-// Instead they share one Spread round, whose batches are all for one shard on this node: one for each transaction, and
-// one for the commands between two of them. The exported names call such a round a convoy.
+// Each Exec round waits for a log entry to commit, so a pipeline of 100 transactions would take 100 quorum round trips.
+// Instead, the transactions share one Spread round, whose batches all target the same local shard. There is one batch
+// per transaction, and one for each run of commands between transactions. The exported API calls such a round a convoy.
 //
 //	SET a 1   MULTI INCR b INCR c EXEC   GET a GET b   MULTI DEL a EXEC
 //	batch 0   batch 1, whole             batch 2       batch 3, whole
 //
-// The driver sends only the first batch that has not run. The shard runs as many of the later ones with it as it can,
-// in their order. If the routes change meanwhile, the session readmits the rest: see readmit.go.
-// For a shard of another node see forward_txns.go.
+// The driver sends only the first batch that has not run. The shard runs it along with as many of the following batches
+// as it can, in order. If the routes change in the meantime, the session readmits the rest (see readmit.go). For shards
+// on other nodes, see forward_txns.go.
 
-// maxTxnBatches limits the batches of a round. The next transaction begins another round.
+// maxTxnBatches limits the number of batches in a round. The next transaction starts a new round.
 const maxTxnBatches = 256
 
 // pipelinedTxns is the state of a round that has pipelined transactions, or may get some.
 type pipelinedTxns struct {
 	on        bool
-	parts     bool // it has parts of divided transactions instead, which are for different shards
-	barred    bool // a command has changed the session, so that earlier ones could not be admitted anew
-	concluded int  // calls that ConcludeConvoy has looked at
+	parts     bool // the round instead has parts of divided transactions, for different shards
+	barred    bool // a command changed the session's state, so earlier commands cannot be readmitted
+	concluded int  // number of calls that ConcludeConvoy has processed
 }
 
-// present reports whether some batches are transactions.
+// present reports whether any batch is a transaction.
 func (t *pipelinedTxns) present() bool { return t.on || t.parts }
 
-// execHeader is the row of the first call of a pipelined transaction. Its reply is the first line of that to EXEC.
+// execHeader is the command for the first call of a pipelined transaction. It writes the array header of the reply to
+// EXEC.
 var execHeader = &cache.Command{Name: "exec", Categories: cache.CategoryTransaction, Run: runExecHeader}
 
 func runExecHeader(_ *cache.Space, c *cache.Call) {
@@ -45,8 +46,8 @@ func runExecHeader(_ *cache.Space, c *cache.Call) {
 // Convoy reports whether a Spread round has pipelined transactions for this node.
 func (r *Round) Convoy() bool { return r.txns.on && !r.forwardsTxns() }
 
-// pipelinedTxnShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
-// away reports whether another node has to run it.
+// pipelinedTxnShard returns the open transaction's shard if the transaction can join the round as a batch, and
+// otherwise the constant nobody. away reports whether another node must run it.
 func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	t := s.multi
 	pipelined := r.kind == Spread || r.kind <= Replied && s.parser.Buffered() > 0
@@ -59,10 +60,11 @@ func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	}
 	text, waits := s.redirectExec(r.routes, t.slot, t.any&cache.Write != 0, false)
 	away = s.forwards(text) && s.chainsTxn(r)
-	if text != "" && !away || waits || t.slot == noSlot || s.shared.full() { // earlier commands may free memory
+	// If memory is full, wait for the earlier commands, which may free some.
+	if text != "" && !away || waits || t.slot == noSlot || s.shared.full() {
 		return nobody, false
 	}
-	if r.kind == Spread && away != (len(r.legs.all) > 0) { // a READONLY client reads here, and writes at the leader
+	if r.kind == Spread && away != (len(r.legs.all) > 0) { // a READONLY client reads locally but writes on the leader
 		return nobody, false
 	}
 	shard = r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
@@ -72,12 +74,13 @@ func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	return shard, away
 }
 
-// needsExecRound reports whether a queued command is anything but a permitted command on keys.
+// needsExecRound reports whether a queued command prevents pipelining. Only permitted, unaudited commands on keys can
+// be pipelined.
 func (s *Session) needsExecRound(q queued) bool {
 	return q.cmd.Scope != cache.ScopeKeys || !q.cmd.HasKeys() || s.audits(q.cmd) || !s.allows(q.cmd, q.args)
 }
 
-// addPipelinedTxn adds the open transaction to the round as a batch for a shard. args are those of EXEC.
+// addPipelinedTxn adds the open transaction to the round as a batch for shard. args are the arguments of EXEC.
 func (s *Session) addPipelinedTxn(r *Round, shard int, away bool, args [][]byte, seed uint64) {
 	r.txns.on = true
 	first := len(r.calls)
@@ -89,7 +92,7 @@ func (s *Session) addPipelinedTxn(r *Round, shard int, away bool, args [][]byte,
 	s.endMulti()
 }
 
-// addTxnBatch adds a batch that runs some commands as a transaction. args are those of EXEC.
+// addTxnBatch adds a batch that runs queue as a transaction. args are the arguments of EXEC.
 func (s *Session) addTxnBatch(r *Round, shard int, queue []queued, args [][]byte, seed uint64) {
 	r.kind = Spread
 	first := s.add(r)
@@ -109,7 +112,7 @@ func (s *Session) addTxnBatch(r *Round, shard int, queue []queued, args [][]byte
 	r.batches[by].Whole, r.batches[by].Full = true, 0
 }
 
-// batchAt returns the calls from position i up to the end of their transaction.
+// batchAt returns the calls from index i to the end of their transaction.
 func (r *Round) batchAt(i int) []call {
 	end := i
 	for end < len(r.calls) && r.calls[end].by == r.calls[i].by {
@@ -118,8 +121,8 @@ func (r *Round) batchAt(i int) []call {
 	return r.calls[i:end]
 }
 
-// ConcludeConvoy replaces the replies of each transaction that its shard has refused by one error. Call it before each
-// Count of a round with pipelined transactions.
+// ConcludeConvoy replaces the replies of each transaction that the shard rejected with a single error. If a round has
+// pipelined transactions, call it before every Count.
 func (r *Round) ConcludeConvoy() {
 	for ; r.txns.concluded < len(r.calls); r.txns.concluded++ {
 		header := &r.calls[r.txns.concluded]
@@ -143,7 +146,7 @@ func (r *Round) ConcludeConvoy() {
 	}
 }
 
-// failTxn replaces the replies to the calls of a transaction by one error. exec is the row of EXEC.
+// failTxn replaces the replies to a transaction's calls with a single error. exec is the EXEC command.
 func (r *Round) failTxn(calls []call, exec *cache.Command, text string) {
 	header := &calls[0]
 	reply := &r.batches[header.by].Reply
@@ -153,7 +156,7 @@ func (r *Round) failTxn(calls []call, exec *cache.Command, text string) {
 	r.dropReplies(calls[1:])
 }
 
-// dropReplies empties the calls behind the header of a transaction that has not run.
+// dropReplies clears the calls that follow the header of a transaction that did not run.
 func (r *Round) dropReplies(calls []call) {
 	r.silence = true
 	for i := range calls {
@@ -161,7 +164,8 @@ func (r *Round) dropReplies(calls []call) {
 	}
 }
 
-// continuesExec reports whether the reply to call i is the rest of that to a pipelined transaction.
+// continuesExec reports whether call i belongs to a pipelined transaction and is not its header, so that its reply
+// continues the reply to EXEC.
 func (r *Round) continuesExec(i int) bool {
 	by := r.calls[i].by
 	return r.txns.present() && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by

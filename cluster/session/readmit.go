@@ -7,17 +7,18 @@ import (
 	"duva/cache"
 )
 
-// The session admits a command by the routes of that moment, and they can change before it has run. For example, a
-// replicated cluster becomes sharded when its only shard splits: an MGET must now be divided, and a script is limited
-// to one shard. So the session removes the commands that have not run from their round, and admits them again in their
-// order. It does the same with the rest of pipelined transactions, and with the reads of a parallelRead.
+// The session admits a command based on the current routes, which can change before the command runs. For example, a
+// replicated cluster becomes sharded when its only shard splits. An MGET must then be divided, and a script is limited
+// to one shard. So the session removes the commands that have not run from their round, and admits them again in order.
+// It does the same for the remainder of a round of pipelined transactions, and for the reads of a parallelRead.
 
-// readmission has the rest of one round.
+// readmission holds the remainder of a round while it is admitted again.
 type readmission struct {
 	calls    []readmittedCall
-	parallel int // so many of those that have yet to run may be the next parallelRead
+	parallel int // maximum number of pending calls for the next parallelRead
 
-	// Later commands of the round may have changed the session already. It returns to this state after the last call.
+	// Later commands in the round may already have changed the session's state. These fields save that state, which is
+	// restored after the last call.
 	db      int
 	proto   int8
 	mute    mute
@@ -29,27 +30,27 @@ type readmission struct {
 
 // readmittedCall is a command that has yet to run, or the reply to one that has run.
 type readmittedCall struct {
-	args    [][]byte       // nil: it has run, and has been counted
-	multi   *transaction   // of EXEC
-	cmd     *cache.Command // of a read that has run in a parallelRead
+	args    [][]byte       // nil if the command has already run and been counted
+	multi   *transaction   // the queued transaction, for EXEC
+	cmd     *cache.Command // set for a read that already ran in a parallelRead
 	reply   []byte
 	db      int
 	silent  bool
-	caching bool // CLIENT CACHING applies to it
+	caching bool // CLIENT CACHING applies to this command
 }
 
-// adopt returns the routes in force, and makes the session follow their mode.
+// adopt returns the current routes, and records whether they have turned a replicated cluster into a sharded one.
 func (s *Session) adopt() *Routes {
 	to := s.shared.routes.Load()
 	s.grown = s.shared.mode != sharded && to.HasSplit()
 	return to
 }
 
-// outgrew reports whether a shard was the only one of a replicated cluster that has become sharded.
+// outgrew reports whether shard was the only shard of a replicated cluster that has since become sharded.
 func (s *Session) outgrew(shard int) bool { return s.grown && shard == 0 }
 
-// readmit removes the commands whose replies have not been emitted from a Spread round. They must have had no effect,
-// unless the session or an origin has run them.
+// readmit removes the commands whose replies have not been emitted from a Spread round, and queues them to be admitted
+// again. They must not have had any effect, except for those that the session itself or an origin has answered.
 func (s *Session) readmit(r *Round) {
 	b := &r.batches[r.calls[r.emitted].by]
 	t := &readmission{db: s.db, proto: s.proto, mute: s.mute, multi: s.multi,
@@ -76,7 +77,7 @@ func (s *Session) readmit(r *Round) {
 		}
 		t.calls = append(t.calls, taken)
 	}
-	if s.audit != nil { // they get new records, but the first call keeps its place
+	if s.audit != nil { // readmitted commands get new records, except for the round's first call
 		s.audit.open = slices.DeleteFunc(s.audit.open, func(c openCall) bool { return c.at >= max(1, r.emitted) })
 	}
 	if s.readmitted != nil {
@@ -90,7 +91,7 @@ func (s *Session) readmit(r *Round) {
 	s.readmitted, s.proto, s.multi, s.held, s.closing = t, b.Reply.Proto, nil, nil, false
 }
 
-// before returns the commands of a round that has been readmitted for the second time, followed by the rest.
+// before prepends t to rest and returns rest. It is used when a round of readmitted commands must itself be readmitted.
 func (t *readmission) before(rest *readmission) *readmission {
 	if t.held != nil {
 		held := readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip, caching: t.caching}
@@ -100,15 +101,16 @@ func (t *readmission) before(rest *readmission) *readmission {
 	return rest
 }
 
-// ran reports whether the call has its reply.
+// ran reports whether the call already has its reply.
 func (c *readmittedCall) ran() bool { return c.args == nil || c.cmd != nil }
 
-// joins reports whether the next call may join a round for which a database is selected.
+// joins reports whether the next call may join round r while database db is selected.
 func (t *readmission) joins(r *Round, db int) bool {
 	return len(t.calls) > 0 && (r.kind == Spread && t.calls[0].db == db || r.kind == Replied && t.calls[0].ran())
 }
 
-// nextReadmitted makes the next readmitted command the held one, or adds its reply to the round.
+// nextReadmitted makes the next readmitted command the session's held command. If that command has already run, it adds
+// the reply to the round instead.
 func (s *Session) nextReadmitted(r *Round) {
 	t := s.readmitted
 	if len(t.calls) == 0 {
@@ -131,7 +133,7 @@ func (s *Session) nextReadmitted(r *Round) {
 	c.To = r.mine.End(c.From)
 }
 
-// readmitExec ends an Exec round without a reply, and opens its transaction again. EXEC is the next command.
+// readmitExec ends an Exec round without a reply and reopens its transaction, so that EXEC is the next command.
 func (s *Session) readmitExec(r *Round) {
 	if s.trusted() {
 		r.FailExec(movedNowhere)
@@ -143,7 +145,7 @@ func (s *Session) readmitExec(r *Round) {
 	r.LoseExec()
 }
 
-// reopen returns a transaction in which some calls are queued.
+// reopen returns a transaction with calls as its queued commands.
 func (s *Session) reopen(calls []call, db int) *transaction {
 	t := &transaction{slot: noSlot, db: db}
 	for i := range calls {

@@ -8,52 +8,53 @@ import (
 	"duva/resp"
 )
 
-// A node of a replicated server has routes with a single shard, but its clients must not notice: they use all databases, and keys of any
-// slots together, and never get MOVED. Nearly all commands run on the node's own copy. The session forwards these to the leader:
+// A node in a replicated cluster has routes with a single shard, but must look like a standalone server. Its clients
+// can use all databases, combine keys from any slots, and never get MOVED. Nearly all commands run on the node's own
+// replica. The session forwards only these to the leader:
 //
-//   - WATCH and its transaction, because only the leader knows which entry comes next;
-//   - the parts of SCAN and KEYS, so that a cursor is valid at each node;
+//   - WATCH and its transaction, because only the leader knows which log entry comes next;
+//   - the parts of SCAN and KEYS, so that a cursor is valid on every node;
 //   - the ORIGIN commands about keys and writes, because only the leader talks to origins;
-//   - all commands for keys if the node has no copy, and all writes if keys have origins.
+//   - all commands on keys if the node has no replica, and all writes if keys have origins.
 
-// mode says how a node is part of a cluster.
+// mode is the kind of cluster that a node belongs to.
 type mode uint8
 
 const (
-	sharded    mode = iota // or the node stands alone
+	sharded    mode = iota // also used for a standalone node
 	replicated             // writes go to the leader
-	submitting             // replicated, and each node accepts writes
+	submitting             // replicated, and every node accepts writes
 )
 
-// SetReplicated makes the node part of a replicated server. submits reports whether it accepts writes as a follower. Call it before the
-// first session begins.
+// SetReplicated makes the node part of a replicated cluster. submits says whether it accepts writes while it is a
+// follower. Call it before the first session starts.
 func (sh *Shared) SetReplicated(submits bool) {
 	if sh.mode = replicated; submits {
 		sh.mode = submitting
 	}
 }
 
-// sharded reports whether routes are those of a cluster whose clients have to keep to slots.
+// sharded reports whether the routes describe a sharded cluster, in which clients must respect slots.
 func (s *Session) sharded(to *Routes) bool {
 	return to != nil && (s.shared.mode == sharded || to.HasSplit())
 }
 
-// whole reports whether the node is part of a replicated server.
+// whole reports whether the node is part of a replicated cluster that has not become sharded.
 func (s *Session) whole() bool { return s.shared.mode != sharded && !s.grown }
 
-// LooksStandalone reports whether clients see the cluster as one server with Sentinels: it is replicated, or it was,
-// and this node forwards commands.
+// LooksStandalone reports whether clients see the cluster as a single server with Sentinels. That is the case if it is
+// replicated, or if it used to be and this node forwards commands.
 func (sh *Shared) LooksStandalone() bool {
 	return sh.mode != sharded && (sh.forwards.Load() || !sh.Routes().HasSplit())
 }
 
-// redirectWhole is redirect for a replicated server.
+// redirectWhole implements redirect for a replicated cluster.
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	s.noteUnsharded(cmd, args)
 	switch {
 	case cmd.Has(trait.Barrier) && (syncsKey(cmd, args) || s.relay):
 		return s.routeWhole(to, true)
-	case cmd.Has(trait.Barrier): // a follower divides it, because the shard may split before the leader has the command
+	case cmd.Has(trait.Barrier): // a follower divides it, in case the shard splits before the leader gets it
 		return "", false
 	case cmd.Has(trait.OnOrigins) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
@@ -66,16 +67,16 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 	return s.routeWhole(to, writes && s.shared.mode != submitting)
 }
 
-// syncsKey reports whether a command is an ORIGIN SYNC that needs only the leader of its key.
+// syncsKey reports whether a command is an ORIGIN SYNC with a key, which involves only that key's leader.
 func syncsKey(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Has(trait.Barrier) && len(args) > cmd.FirstKey
 }
 
-// SeesOneServer reports whether the client takes a replicated cluster for one server. Other nodes and the console
-// address single nodes.
+// SeesOneServer reports whether the client treats a replicated cluster as a single server. Other nodes and the console
+// address individual nodes instead.
 func (s *Session) SeesOneServer() bool { return s.shared.LooksStandalone() && !s.relay && !s.forward }
 
-// routeWhole is route for a replicated server. With atLeader, no follower may run the commands.
+// routeWhole implements route for a replicated cluster. If atLeader is set, only the leader may run the command.
 func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool) {
 	switch {
 	case !to.Member:
@@ -86,11 +87,11 @@ func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool
 	return s.route(to, 0, true)
 }
 
-// inDatabase is the first word of a command that a node forwards: INDB number command. Many clients share the
-// connection, so SELECT would not do.
+// inDatabase prefixes a forwarded command with its database, as INDB number command. SELECT would not work, because
+// many clients share the connection.
 const inDatabase = "indb"
 
-// AppendForwarded appends a command that another node is to run in a database.
+// AppendForwarded appends a command for another node to run in database db.
 func (s *Session) AppendForwarded(to []byte, db int, args [][]byte) []byte {
 	if db == 0 {
 		return resp.AppendCommand(to, args...)
@@ -98,8 +99,8 @@ func (s *Session) AppendForwarded(to []byte, db int, args [][]byte) []byte {
 	return resp.AppendCommand(to, append([][]byte{[]byte(inDatabase), strconv.AppendInt(nil, int64(db), 10)}, args...)...)
 }
 
-// unwrap returns the command that another node has sent, without inDatabase. Its database stays selected until the next command arrives,
-// because the session may have to repeat it.
+// unwrap strips the inDatabase prefix from a command that another node sent, and selects that database. The database
+// stays selected until the next command arrives, because the session may have to retry this one.
 func (s *Session) unwrap(args [][]byte) [][]byte {
 	if s.borrowed {
 		s.db, s.borrowed = 0, false
@@ -115,6 +116,6 @@ func (s *Session) unwrap(args [][]byte) [][]byte {
 	return args[2:]
 }
 
-// PublishesHere reports whether a message of the session is for the subscribers of this node only, because it is a part of a divided
-// command.
+// PublishesHere reports whether a message that the session publishes goes only to this node's subscribers, because it
+// is one part of a divided command.
 func (s *Session) PublishesHere() bool { return s.whole() && (s.relay || s.division != nil) }

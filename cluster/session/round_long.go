@@ -7,33 +7,34 @@ import (
 	"duva/cache"
 )
 
-// In a cluster each round waits for other nodes, so a pipeline should be one round. A long round takes more than
-// maxCalls commands, or more than one read of the connection. It borrows its memory, and ends when it gets none.
+// In a cluster, every round waits for other nodes, so a pipeline should ideally fit in one round. A long round is one
+// that has more than maxCalls commands, or spans more than one read from the connection. It borrows the memory for
+// that, and stops growing when it cannot borrow more.
 
-// Supplier is a driver that allows long rounds.
+// Supplier is implemented by drivers that allow long rounds.
 type Supplier interface {
-	// Lend reports whether the round may take more memory until it is reset.
+	// Lend reports whether the round may use this many more bytes until it is reset.
 	Lend(bytes int) bool
-	// Readable returns the most bytes that the round may still read. It is 0 if none have arrived.
+	// Readable returns how many more bytes the round may read, or 0 if no input has arrived.
 	Readable() int
-	// Read reads input without waiting, and returns its length.
+	// Read reads input without blocking, and returns the number of bytes read.
 	Read(buffer []byte) int
 }
 
 // Limits of a long round.
 const (
 	longCalls    = 4096
-	readingCalls = longCalls * 3 / 4 // with more it stops reading, so that the last read needs no round of its own
+	readingCalls = longCalls * 3 / 4 // stop reading above this, so that the last read still fits in the round
 )
 
-// tables has the memory of a round that grows with its commands.
+// tables holds the parts of a round that grow with its number of commands.
 type tables struct {
-	calls       []call      // in the order of the requests; batches point into it
-	keys        []cache.Key // keys of all calls, end to end
-	invocations []*invoked  // of scripts
+	calls       []call      // in request order; batches point into this slice
+	keys        []cache.Key // the keys of all calls, concatenated
+	invocations []*invoked  // script invocations
 }
 
-// tablePool has unused tables for some number of calls. The garbage collector empties it.
+// tablePool holds unused tables of one capacity. The garbage collector empties it.
 type tablePool struct {
 	sync.Pool
 	calls int
@@ -46,12 +47,13 @@ const callBytes = int(unsafe.Sizeof(call{}) + unsafe.Sizeof(cache.Key{}))
 // long is the state of a round that may become long.
 type long struct {
 	supplier Supplier
-	borrowed int                      // the number of pools from which the round has tables
-	replaced [len(tablePools)]*tables // those that it had before each
+	borrowed int                      // number of pools from which the round has borrowed
+	replaced [len(tablePools)]*tables // the tables that each borrowed set replaced
 }
 
-// Supply lets the round become long whenever it has commands for the shards of a cluster. It may then also have
-// several Messages, or parts in a leg, so the driver must use AnswerMessages and Session.Spill.
+// Supply allows the round to become long whenever it has commands for the shards of a cluster. The round may then also
+// have several Messages, or parts of a divided command in a leg, so the driver must use AnswerMessages and
+// Session.Spill.
 func (r *Round) Supply(from Supplier) { r.long.supplier = from }
 
 func (r *Round) supplied() bool { return r.long.supplier != nil }
@@ -60,13 +62,14 @@ func (r *Round) mayLengthen() bool {
 	return r.routes != nil && r.kind == Spread && r.supplied()
 }
 
-// hasRoom reports whether the round can take n more calls. It may move all calls.
+// hasRoom reports whether the round can take n more calls. It may reallocate r.calls, which invalidates pointers to
+// calls.
 func (r *Round) hasRoom(n int) bool {
 	n += len(r.calls)
 	return n <= maxCalls || r.lengthen(n)
 }
 
-// lengthen borrows tables for n calls, and reports whether the round has them.
+// lengthen borrows tables large enough for n calls, and reports whether it succeeded.
 func (r *Round) lengthen(n int) bool {
 	for l := &r.long; l.borrowed == 0 || n > cap(r.calls); l.borrowed++ {
 		if n > longCalls || !r.mayLengthen() || !l.supplier.Lend(tablePools[l.borrowed].calls*callBytes) {
@@ -77,7 +80,7 @@ func (r *Round) lengthen(n int) bool {
 		if t == nil {
 			t = &tables{calls: make([]call, 0, pool.calls), keys: make([]cache.Key, 0, pool.calls)}
 		}
-		t.calls = append(t.calls, r.calls...) // their keys stay where they are
+		t.calls = append(t.calls, r.calls...) // the calls still point to their keys in the old table
 		for i, in := range r.invocations[:r.invoked] {
 			if i == len(t.invocations) {
 				t.invocations = append(t.invocations, new(invoked))
@@ -90,7 +93,7 @@ func (r *Round) lengthen(n int) bool {
 	return true
 }
 
-// shorten returns the borrowed tables.
+// shorten returns the borrowed tables to their pools.
 func (r *Round) shorten() {
 	for l := &r.long; l.borrowed > 0; {
 		l.borrowed--
@@ -101,7 +104,7 @@ func (r *Round) shorten() {
 	}
 }
 
-// empty removes all calls and keys, and frees the memory that is unusual for a number of calls.
+// empty removes all calls and keys, and frees any table that has grown unusually large for that many calls.
 func (t *tables) empty(calls int) {
 	clear(t.calls)
 	clear(t.keys)
@@ -114,7 +117,7 @@ func (t *tables) empty(calls int) {
 	}
 }
 
-// readOn reads further input for a round that has taken all complete commands, and reports whether there was any.
+// readOn reads more input after the round has consumed all complete commands, and reports whether there was any.
 func (s *Session) readOn(r *Round) bool {
 	if !r.mayLengthen() || len(r.calls) > readingCalls {
 		return false

@@ -10,10 +10,12 @@ import (
 	"duva/resp"
 )
 
-// Where PUBLISH and SPUBLISH count the subscribers of all nodes, they wait for a round trip. So consecutive ones share
-// a Node round. Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
+// When PUBLISH and SPUBLISH count the subscribers on all nodes, each has to wait for a round trip. To amortize that,
+// consecutive ones share a Node round. Messages bypass the log, so no other command can join them. They can only be
+// followed by an error, which ends the round.
 
-// Messages returns the number of these commands with which a Node round begins, if they may share it.
+// Messages returns the number of PUBLISH and SPUBLISH commands at the start of a Node round, if they are allowed to
+// share it.
 func (r *Round) Messages() int { return r.messages }
 
 // MessagesDue reports false.
@@ -21,18 +23,18 @@ func (r *Round) Messages() int { return r.messages }
 // Deprecated: only a Node round has Messages.
 func (r *Round) MessagesDue() bool { return false }
 
-// Message returns one of these commands.
+// Message returns the i-th command counted by Messages.
 func (r *Round) Message(i int) *cache.Call { return &r.calls[i].Call }
 
-// RecheckMessage is Recheck for each of these commands.
+// RecheckMessage is like Recheck, for a command returned by Message.
 func (s *Session) RecheckMessage(c *cache.Call) (text string) {
 	if text = s.Recheck(c.Cmd, c.Args); text != "" {
 		return text
 	}
-	return s.recheck(s.db, c.Cmd, c.Args, false) // an earlier message may have noticed the change
+	return s.recheck(s.db, c.Cmd, c.Args, false) // the permission change may have been noticed at an earlier message
 }
 
-// AnswerMessages replaces FinishNode for these commands. It calls reply for each, in their order.
+// AnswerMessages replaces FinishNode for a round with Messages. It calls reply for each message, in order.
 func (r *Round) AnswerMessages(reply func(i int)) {
 	fault := r.mine.AppendTo(nil)
 	r.mine.Truncate(r.calls[0].From)
@@ -48,25 +50,25 @@ func (r *Round) AnswerMessages(reply func(i int)) {
 	}
 }
 
-// isMessage reports whether cmd may share a round of messages. An SPUBLISH that another node has forwarded may not,
-// because it has to wait for the sender's earlier messages: see Past.
+// isMessage reports whether cmd may share a round of messages. An SPUBLISH forwarded by another node may not, because
+// it must wait for the sender's earlier messages (see Past).
 func (s *Session) isMessage(cmd *cache.Command) bool {
 	return cmd == s.shared.publish || cmd == s.shared.spublish && !s.relay
 }
 
-// sharesMessages reports whether further messages may join one. Those of a subscriber must not, because it
-// gets each reply beside its message.
+// sharesMessages reports whether several messages may share the round. A subscriber's messages may not, because it must
+// receive each reply next to the corresponding message.
 func (s *Session) sharesMessages(r *Round) bool {
 	return r.routes != nil && r.supplied() && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed
 }
 
-// The message of a transaction is one of its effects, so its PUBLISH or SPUBLISH joins the batch of the commands for
-// keys. In a cluster it is a write there, which gets a place in the log.
+// A message published in a transaction is one of the transaction's effects, so PUBLISH and SPUBLISH join the same batch
+// as the commands on keys. In a cluster, they count as writes there, and so go into the log.
 
-// messageRows are the rows with which these commands run in a batch.
+// messageRows holds the variants of PUBLISH or SPUBLISH that run in a batch.
 type messageRows struct{ plain, logged cache.Command }
 
-// newMessageRows returns the rows for PUBLISH or SPUBLISH. They count as the command itself in the statistics.
+// newMessageRows returns the variants of PUBLISH or SPUBLISH. The statistics count them as the original command.
 func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 	if of == nil {
 		return nil
@@ -76,7 +78,7 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 	row.FirstKey, row.LastKey, row.KeyStep = 0, 0, 0 // a shard channel only selects the slot
 	row.Run = func(space *cache.Space, c *cache.Call) {
 		switch {
-		case space == nil: // another node has sent the message: see exec.countsHere
+		case space == nil: // another node published the message; see exec.countsHere
 			sent := cache.Event{Channel: string(c.Args[1]), Message: cache.PlainMessage}
 			if shard {
 				sent.Message = cache.ShardMessage
@@ -99,28 +101,28 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 	return rows
 }
 
-// batchesMessages reports whether the messages of a transaction join its batch. Otherwise the node sends them after
-// the batch, like its other commands.
+// batchesMessages reports whether a transaction's messages join its batch. If not, the node publishes them after the
+// batch, along with the transaction's other node commands.
 func (s *Session) batchesMessages(r *Round, t *transaction) bool {
 	if t.any&cache.PubSub == 0 || s.shared.Scripts.Receivers == nil {
-		return false // it has no message, or the batch could not count the subscribers
+		return false // there is no message, or the batch would be unable to count subscribers
 	}
 	if slices.ContainsFunc(t.queue, s.shared.precedesMessages) {
 		return false // the batch runs first, so its messages would overtake that command
 	}
 	if r.routes == nil {
-		return true // no log has the messages of a standalone server
+		return true // a standalone server does not log messages
 	}
 	if !t.fitsEntry() {
-		return false // its writes alone may still fit, as when a long value is both stored and published
+		return false // the writes alone may still fit, as when a long value is both stored and published
 	}
-	// Messages alone must not make a transaction need a majority, and older nodes cannot apply them.
+	// Messages alone must not make a transaction require a quorum, and older nodes cannot apply them.
 	needsLeader := t.any&cache.Write != 0 || s.watches != nil && !s.readOnly
 	return needsLeader && r.exec.shard != nobody && r.routes.Level >= level.Messages
 }
 
-// precedesMessages reports whether the messages of a transaction must not overtake one of its commands that the node
-// runs: a change of the client's own subscriptions, or a message that the node may refuse.
+// precedesMessages reports whether q is a node command that the transaction's messages must not overtake. That is true
+// for a change to the client's own subscriptions, and for a message that the node may reject.
 func (sh *Shared) precedesMessages(q queued) bool {
 	if q.cmd != sh.publish && q.cmd != sh.spublish {
 		return q.cmd.Flags&cache.PubSub != 0 && q.cmd.Has(trait.Converses)
@@ -128,16 +130,16 @@ func (sh *Shared) precedesMessages(q queued) bool {
 	return q.cmd == sh.publish && sh.Scripts.Reserved != nil && sh.Scripts.Reserved(q.args[1])
 }
 
-// fitsEntry reports whether a log entry has room for all commands of a transaction.
+// fitsEntry reports whether all of the transaction's commands fit in one log entry.
 func (t *transaction) fitsEntry() bool {
-	length := 64 << 10 // for the entry's own records
+	length := 64 << 10 // allowance for the entry's own records
 	for i := range t.queue {
 		length += resp.CommandLen(t.queue[i].args)
 	}
 	return length <= cache.MaxReplicated
 }
 
-// messageRow returns the row with which a queued command runs if the messages of its transaction join the batch.
+// messageRow returns the command to run for a queued command when the transaction's messages join its batch.
 func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
 	rows := s.shared.publishRows
 	if cmd == s.shared.spublish {
@@ -150,26 +152,26 @@ func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
 		r.exec.countsHere = s.shared.mode == sharded
 		return &rows.logged
 	}
-	r.need(0) // the first owner keeps the messages of calls without keys
+	r.need(0) // owner 0 holds the messages of keyless calls
 	return &rows.plain
 }
 
-// Publishes reports whether the round has a transaction or a script that may send messages with its batch.
+// Publishes reports whether the round has a transaction or script that may publish messages from its batch.
 func (r *Round) Publishes() bool { return r.publishes }
 
-// AwaitsCounts reports whether a reply is the number of subscribers at all nodes: see cache.Call.Count. Emit must then
-// wait until the messages have been sent.
+// AwaitsCounts reports whether some reply is a subscriber count across all nodes (see cache.Call.Count). If so, Emit
+// must wait until the messages have been sent.
 func (r *Round) AwaitsCounts() bool {
 	for i := r.emitted; i < len(r.calls); i++ {
 		if r.calls[i].Count != nil {
-			r.silence = true // the replies cannot leave as one piece
+			r.silence = true // the replies cannot be emitted as one block
 			return true
 		}
 	}
 	return false
 }
 
-// Withhold makes the round emit no further replies. Close the connection.
+// Withhold suppresses the round's remaining replies. The caller must close the connection.
 func (r *Round) Withhold() {
 	r.silence = true
 	for i := r.emitted; i < len(r.calls); i++ {
@@ -184,11 +186,11 @@ func (r *Round) Subscribes() bool { return r.exec.subscribes }
 type Subscription struct {
 	Name       string
 	Pattern    bool
-	AfterWrite bool // an earlier command of the transaction may cause keyspace events
+	AfterWrite bool // an earlier command in the transaction may trigger keyspace events
 }
 
-// EarlySubscriptions returns the subscriptions of a transaction that may begin before it, because its own commands
-// cannot tell the difference.
+// EarlySubscriptions returns the subscriptions in a transaction that can safely start before it runs, because its own
+// commands cannot observe the difference.
 func (s *Session) EarlySubscriptions(r *Round) (all []Subscription) {
 	var published [][]byte
 	sh, calls, wrote, shows := s.shared, r.execCalls(), false, false
@@ -216,13 +218,15 @@ func (s *Session) EarlySubscriptions(r *Round) (all []Subscription) {
 	return all
 }
 
-// pastWord precedes the forwarded commands that may publish, from level.Messages on: PAST messages. It has no reply.
+// pastWord tells the receiver which earlier messages a forwarded command causally depends on, as PAST messages. From
+// level.Messages on, it precedes forwarded commands that may publish. It has no reply.
 const pastWord = "past"
 
 // AppendPast appends pastWord and its argument.
 func AppendPast(to, text []byte) []byte { return resp.AppendCommand(to, []byte(pastWord), text) }
 
-// statesPast takes each command of another node, and reports whether it is pastWord.
+// statesPast is called for every command from another node. It reports whether the command is pastWord, and if so,
+// stores the argument.
 func (s *Session) statesPast(args [][]byte) bool {
 	if len(args) != 2 || string(args[0]) != pastWord {
 		return false
@@ -234,7 +238,7 @@ func (s *Session) statesPast(args [][]byte) bool {
 	return true
 }
 
-// Past returns the argument of the last AppendPast of the node that forwards its commands, or nil.
+// Past returns the causal dependencies that the forwarding node last sent with AppendPast, or nil.
 func (s *Session) Past() []byte {
 	if s.chain == nil {
 		return nil

@@ -10,14 +10,15 @@ import (
 	"duva/resp"
 )
 
-// This file has the facts that a session gives to a script, and those that it takes from the script afterwards.
+// This file passes context from a session to a script, and collects the script's results, such as ACL denials,
+// afterwards.
 
 // hasConditions reports whether all nodes understand script.Conditions.
 func hasConditions(routes *Routes) bool {
 	return routes == nil || routes.Level >= level.ScriptConditions
 }
 
-// ScriptSettings are the settings of a node that concern scripts.
+// ScriptSettings holds the node settings that affect scripts.
 type ScriptSettings struct {
 	Origins     script.Origins
 	DebugLocal  bool // clients on this machine may use DEBUG
@@ -25,27 +26,27 @@ type ScriptSettings struct {
 	Followed    bool // see script.Conditions; it also applies to SWAPDB outside scripts
 }
 
-// SetScriptSettings puts settings in force for the scripts that begin afterwards. It may be called while sessions run.
+// SetScriptSettings applies settings to scripts that start afterwards. It may be called while sessions are running.
 func (sh *Shared) SetScriptSettings(settings ScriptSettings) { sh.scriptSettings.Store(&settings) }
 
-// loadsKeys reports whether a row runs a script whose keys in KEYS may have to be loaded from their origins.
+// loadsKeys reports whether row runs a script whose KEYS may have to be loaded from their origins.
 func (sh *Shared) loadsKeys(row *cache.Command) bool {
 	p, _ := script.Of(row)
 	return p != nil && sh.scriptSettings.Load().Origins != ""
 }
 
-// SetLocal sets whether the client is on the machine of the server.
+// SetLocal sets whether the client is on the same machine as the server.
 func (s *Session) SetLocal(yes bool) { s.local = yes }
 
-// unsealed returns the arguments of a script as its client has sent them. If another node has forwarded the script, it also returns the
-// result of setClientConditions on that node.
+// unsealed returns a script's arguments as the client sent them. If another node forwarded the script, it also returns
+// the conditions that setClientConditions produced on that node.
 func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditions) {
 	if !s.trusted() {
 		return args, forwarded
 	}
 	forwarded, first := script.Unseal(args[1])
 	if len(first) < len(args[1]) {
-		args = slices.Clone(args) // the session may look at the command again
+		args = slices.Clone(args) // the session may need the original command again
 		args[1] = first
 	}
 	return args, forwarded
@@ -66,16 +67,17 @@ func (s *Session) setClientConditions(c *script.Conditions, p *script.Script, ar
 	}
 }
 
-// invoked is an invocation in a round.
+// invoked is a script invocation in a round.
 type invoked struct {
 	script.Invocation
 	session *Session
-	user    string // a later AUTH in the round may change that of the session
+	user    string // saved because a later AUTH in the round may change the session's user
 
-	briefing briefing // that it still needs
+	briefing briefing // information that the script still needs
 }
 
-// rowOf returns the row that runs a script for the client. It completes c, the conditions from unsealed.
+// rowOf returns the command that runs script p for the client. c holds the conditions from unsealed, and rowOf fills in
+// the rest.
 func (s *Session) rowOf(
 	r *Round, p *script.Script, cmd *cache.Command, form script.Form, args [][]byte, c *script.Conditions,
 ) *cache.Command {
@@ -92,7 +94,8 @@ func (s *Session) rowOf(
 		c.Channels = needs.Channels.List(scripts.Channels)
 	}
 	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
-	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0 // nothing can be refused inside the script
+	// Without conditions, a command inside the script cannot be rejected, so an OOM error must reject the whole script.
+	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0
 	briefing := s.briefingFor(r, needs)
 	needsFacts := *c != script.Conditions{} || briefing.needed()
 	if !needsFacts && !tracks && !traces && !refusable && !s.shared.auditsScript(p) {
@@ -107,7 +110,8 @@ func (s *Session) rowOf(
 	return row
 }
 
-// expectsMoreKeys reports whether the client takes the cluster for one server, but its script sees only some shards.
+// expectsMoreKeys reports whether the client treats the cluster as a single server, although its script sees only some
+// of the shards.
 func (s *Session) expectsMoreKeys(to *Routes, form script.Form) bool {
 	switch {
 	case to == nil, !s.relay && !s.shared.forwards.Load():
@@ -122,15 +126,15 @@ func (s *Session) expectsMoreKeys(to *Routes, form script.Form) bool {
 	return form != script.Pure || !to.leadsAll()
 }
 
-// readsOnlyShard reports whether a script without keys may read this node's replica of the only shard, and its client
-// expects the newest keys. It then waits in that shard like any read. It does not travel to the leader, because its
-// cursors would not survive a failover there. to and p may be nil.
+// readsOnlyShard reports whether a keyless script may read this node's replica of the only shard, for a client that
+// expects up-to-date keys. The script then waits in that shard like any other read. It is not forwarded to the leader,
+// because its cursors would not survive a failover there. to and p may be nil.
 func (s *Session) readsOnlyShard(to *Routes, p *script.Script) bool {
 	return p != nil && !p.Confined && s.shared.forwards.Load() &&
 		to != nil && to.Member && to.Layout.Numbers() == 1 && (to.Shards[0].Led || to.Shards[0].Held)
 }
 
-// txnReadsOnlyShard is readsOnlyShard for a transaction without keys.
+// txnReadsOnlyShard reports whether readsOnlyShard holds for any script in a keyless transaction.
 func (s *Session) txnReadsOnlyShard(to *Routes, t *transaction) bool {
 	return to != nil && slices.ContainsFunc(t.queue, func(q queued) bool {
 		if q.cmd.Scope != cache.ScopeScript {
@@ -142,7 +146,7 @@ func (s *Session) txnReadsOnlyShard(to *Routes, t *transaction) bool {
 	})
 }
 
-// invoke returns an empty invocation, which is valid until Reset.
+// invoke adds an empty invocation to the round. It is valid until Reset.
 func (r *Round) invoke() *invoked {
 	if r.invoked == len(r.invocations) {
 		r.invocations = append(r.invocations, new(invoked))
@@ -151,7 +155,6 @@ func (r *Round) invoke() *invoked {
 	return r.invocations[r.invoked-1]
 }
 
-// resetInvocations empties the invocations.
 func (r *Round) resetInvocations() {
 	for _, in := range r.invocations[:r.invoked] {
 		*in = invoked{}
@@ -159,21 +162,21 @@ func (r *Round) resetInvocations() {
 	r.invoked = 0
 }
 
-// denialReasons translates the reasons of package script.
+// denialReasons maps the denial reasons of package script to those of package acl.
 var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key, script.DeniedChannel: acl.Channel,
 	script.DeniedDatabase: acl.Database}
 
-// noteDenials passes the denials of a script that has run to its session: see TakeDenials.
+// noteDenials passes the ACL denials of a finished script to its session (see TakeDenials).
 func (r *Round) noteDenials(c *call) {
 	_, in := script.Of(c.Cmd)
 	if in == nil || len(in.Denials) == 0 {
 		return
 	}
-	s := r.invocations[0].session // only a shared round has several sessions, and it has no invocations
+	s := r.invocations[0].session // only shared rounds have several sessions, and they have no invocations
 	s.noteScriptDenials(in.Denials, in.Conditions.User)
 }
 
-// noteScriptDenials notes the commands that a user's script was not allowed to run.
+// noteScriptDenials records the commands that a user's script was not allowed to run.
 func (s *Session) noteScriptDenials(denials []script.Denial, user string) {
 	for _, d := range denials {
 		denial := acl.NewDenial(denialReasons[d.Of], false, []byte(d.Object), string([]byte(user)))
@@ -182,7 +185,7 @@ func (s *Session) noteScriptDenials(denials []script.Denial, user string) {
 	}
 }
 
-// scriptRights checks the commands of a script as a session checks those of its client.
+// scriptRights applies the same ACL checks to a script's commands as a session applies to its client's.
 type scriptRights struct{ user *acl.User }
 
 // Refuses implements script.Rights.
@@ -203,8 +206,8 @@ func (r scriptRights) Refuses(db int, cmd *cache.Command, args [][]byte) (d scri
 	return d, false
 }
 
-// AnswerScript runs a command of a script that a session would answer without looking at its client: COMMAND, LOLWUT, READONLY and the
-// like. It reports whether the command is one of them. Any goroutine may call it.
+// AnswerScript runs a session command that does not depend on the client, such as COMMAND, LOLWUT or READONLY, on
+// behalf of a script. It reports whether the session handles cmd. It is safe for concurrent use.
 func (sh *Shared) AnswerScript(cmd *cache.Command, args [][]byte, out *resp.Reply) bool {
 	run, ok := cmd.Handler.(handler)
 	if ok {
@@ -213,7 +216,7 @@ func (sh *Shared) AnswerScript(cmd *cache.Command, args [][]byte, out *resp.Repl
 	return ok
 }
 
-// flagsOf returns the flags of a command. Those of EVAL and its relatives depend on the flags of the script.
+// flagsOf returns a command's flags. For EVAL and related commands, they depend on the script's own flags.
 func (s *Session) flagsOf(cmd *cache.Command, args [][]byte) cache.Flags {
 	if cmd.Scope != cache.ScopeScript || cmd.Flags&cache.ReadOnly != 0 {
 		return cmd.Flags
@@ -231,16 +234,17 @@ func mayWrite(cmd *cache.Command, flags cache.Flags) bool {
 	return flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript && flags&cache.ReadOnly == 0
 }
 
-// briefing names the conditions of a script that the session cannot know, because other actors or nodes have them.
+// briefing lists the information that a script needs but the session cannot supply, because it lives in other actors or
+// nodes.
 type briefing struct {
-	sections []string            // of INFO
-	channels script.ChannelQuery // of all nodes
-	far      bool                // the script is for another node, which briefs it: see Recall
+	sections []string            // INFO sections
+	channels script.ChannelQuery // pub/sub channels across all nodes
+	far      bool                // the script will run on another node, which briefs it; see Recall
 }
 
 func (b briefing) needed() bool { return b.sections != nil || !b.channels.Empty() }
 
-// briefingFor returns the briefing that a call of a script needs.
+// briefingFor returns the briefing that a script call needs.
 func (s *Session) briefingFor(r *Round, needs script.Needs) briefing {
 	if r.routes != nil && r.routes.Level < level.Briefings {
 		return briefing{}
@@ -252,8 +256,8 @@ func (s *Session) briefingFor(r *Round, needs script.Needs) briefing {
 	return b
 }
 
-// Briefing returns the facts that the scripts of a round need: sections of INFO, and the channels of all nodes. If
-// there are any, call Brief before the round begins.
+// Briefing returns the information that the round's scripts need: INFO sections, and whether they need the channels of
+// all nodes. If they need anything, call Brief before the round starts.
 func (r *Round) Briefing() (sections []string, channels bool) {
 	for _, in := range r.invocations[:r.invoked] {
 		if !in.briefing.far {
@@ -274,15 +278,15 @@ func (r *Round) BriefingChannels() (q script.ChannelQuery) {
 	return q
 }
 
-// Recall makes Briefing include the scripts that were meant for other nodes. Call it before a batch that has left its
-// leg runs here, because this node has become the leader.
+// Recall makes Briefing include the scripts that were meant to run on other nodes. Call it before running a batch
+// locally that left its leg because this node became the leader.
 func (r *Round) Recall() {
 	for _, in := range r.invocations[:r.invoked] {
 		in.briefing.far = false
 	}
 }
 
-// Brief gives the scripts of a round the facts that they need.
+// Brief gives the round's scripts the information that Briefing asked for.
 func (r *Round) Brief(info script.InfoSections, channels script.ChannelList) {
 	for _, in := range r.invocations[:r.invoked] {
 		if in.briefing.far {
@@ -298,8 +302,8 @@ func (r *Round) Brief(info script.InfoSections, channels script.ChannelList) {
 	}
 }
 
-// dropBriefedInfo reports whether the newest invocation of the round, if in is not nil, needs sections of INFO. It then
-// takes no part in the briefing of this round.
+// dropBriefedInfo reports whether in, which is nil or the round's newest invocation, needs INFO sections. If so, it
+// removes that invocation from this round's briefing.
 func (r *Round) dropBriefedInfo(in *script.Invocation) bool {
 	if in == nil || r.invocations[r.invoked-1].briefing.sections == nil {
 		return false

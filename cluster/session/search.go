@@ -8,7 +8,8 @@ import (
 	"duva/resp"
 )
 
-// In a transaction a search is a read of all keys, like KEYS, so that it sees the commands before it and no others.
+// Inside a transaction, a search runs as a read of all keys, like KEYS. It therefore sees the effects of the commands
+// before it, and of no others.
 
 // searchGroup is the group of the FT. commands.
 const searchGroup = "search"
@@ -25,7 +26,7 @@ func (s *Session) refusesSearch(to *Routes, cmd *cache.Command) string {
 	return ""
 }
 
-// queuedSearch returns the row and the arguments with which a search runs in the batch of a transaction.
+// queuedSearch returns the command and arguments that run a search in a transaction's batch.
 func (s *Session) queuedSearch(cmd *cache.Command, args [][]byte) (*cache.Command, [][]byte) {
 	permissions := s.searchPermissions(cmd, args)
 	if s.trusted() {
@@ -36,7 +37,7 @@ func (s *Session) queuedSearch(cmd *cache.Command, args [][]byte) (*cache.Comman
 	return &row, args
 }
 
-// searchPermissions returns the rules that limit the keys of a search, or "" if there are none.
+// searchPermissions returns the ACL rules that restrict which keys a search may return, or "" if there are none.
 func (s *Session) searchPermissions(cmd *cache.Command, args [][]byte) string {
 	if s.user == nil || s.user.KeyFilter(cmd, args) == nil {
 		return ""
@@ -44,8 +45,8 @@ func (s *Session) searchPermissions(cmd *cache.Command, args [][]byte) string {
 	return s.user.Permissions()
 }
 
-// withPermissions prepares a queued search for another node, which does not know the user. It puts the rules before
-// the name of the index, as a command with these two words.
+// withPermissions prepares a queued search for another node, which does not know the user. It replaces the index name
+// with a RESP command of two words: the ACL rules and the index name.
 func (s *Session) withPermissions(cmd *cache.Command, args [][]byte) [][]byte {
 	sealed := slices.Clone(args)
 	sealed[1] = resp.AppendCommand(nil, []byte(s.searchPermissions(cmd, args)), args[1])
@@ -61,16 +62,16 @@ func cutPermissions(args [][]byte) (string, [][]byte) {
 	return string(words[0]), slices.Concat(args[:1], words[1:], args[2:])
 }
 
-// Searches reports whether the transaction of an Exec round has a search.
+// Searches reports whether the transaction in an Exec round includes a search.
 func (r *Round) Searches() bool { return r.exec.searches }
 
-// Two kinds of commands change both the keys and the definitions of search indexes. The session divides them, so that their keys are
-// deleted like those of any other command: in the log, on the leader of each shard, with events and invalidations.
+// Two kinds of commands change both keys and search index definitions. The session divides them, so that the keys are
+// deleted in the usual way: through the log, on each shard's leader, and with keyspace events and invalidations.
 //
 //	FT.DROPINDEX name DD  -> FT._PART KEYS name, UNLINK ..., again until no key is left; FT.DROPINDEX name
 //	FLUSHALL, FLUSHDB     -> FT._PART FLUSH, which drops all indexes as Redis does; then the command or its parts
 
-const unlinkedKeys = 1000 // in one UNLINK, so that other clients do not wait long
+const unlinkedKeys = 1000 // maximum keys per UNLINK, so that other clients do not wait long
 
 const errRefilled = "ERR clients add keys to the index faster than they are deleted: stop these clients, and send the command again"
 
@@ -89,8 +90,9 @@ func (s *Session) dividesForIndexes(cmd *cache.Command, args [][]byte) bool {
 	return s.division == nil && s.multi == nil && (s.shared.dropsIndexes(cmd, s.db) || s.shared.deletesIndexed(cmd, args))
 }
 
-// TakeIndexFlush reports, once, whether the transaction of an Exec round has emptied database 0 of a server that may have indexes. Drop
-// them before StepExec, and call Flushed(false) if that fails.
+// TakeIndexFlush reports whether the transaction in an Exec round emptied database 0 on a server that may have indexes.
+// It returns true only once. The caller must then drop the indexes before StepExec, and call Flushed(false) if that
+// fails.
 func (r *Round) TakeIndexFlush() bool {
 	drops := r.exec.dropsIndexes
 	r.exec.dropsIndexes = false
@@ -104,10 +106,10 @@ func argsOf(words ...string) (args [][]byte) {
 	return args
 }
 
-// flushing drops all indexes, and then runs a flush. In this order no shard spends time on indexes, and the dump that a flush writes has
-// none.
+// indexFlushPlan drops all indexes and then runs a flush. Dropping them first saves the shards from updating them, and
+// keeps them out of the RDB file that the flush writes.
 type flushing struct {
-	joiner   // of the flush
+	joiner   // the plan for the flush itself
 	division *division
 	dropped  bool
 }
@@ -128,9 +130,9 @@ func (f *flushing) add(reply resp.Value) {
 	f.dropped = true
 }
 
-// undivided has a command as its only part.
+// undivided is a plan whose only part is the command itself.
 type undivided struct {
-	args   [][]byte // nil: it has run
+	args   [][]byte // nil once the command has run
 	result resp.Value
 }
 
@@ -138,16 +140,19 @@ func (u *undivided) next() ([][]byte, string) { return u.args, "" }
 func (u *undivided) add(reply resp.Value)     { u.args, u.result = nil, reply }
 func (u *undivided) join(to *resp.Reply)      { to.Value(u.result) }
 
-// emptying deletes the keys of an index, and then drops it. If it fails in between, the client can send the command again.
+// dropIndexPlan deletes an index's keys and then drops the index. If it fails in between, the client can retry the
+// command.
 type emptying struct {
 	layout   *cache.Layout
 	division *division
 	name     []byte
 
-	parts   [][][]byte // that have yet to run; if there is none, the next part asks for keys
-	asked   bool       // the present part does so
+	parts   [][][]byte // parts still to run; if empty, the next part asks for more keys
+	asked   bool       // the current part asks for keys
 	dropped bool       // parts ends with FT.DROPINDEX
-	left    int64      // keys that it may still delete: twice as many as the index had at first; 0: it has not asked yet
+	// left is how many more keys may be deleted. It starts at twice the index's initial size, and is 0 before the first
+	// reply.
+	left int64
 }
 
 func (e *emptying) next() ([][]byte, string) {
@@ -163,7 +168,8 @@ func (e *emptying) next() ([][]byte, string) {
 	return append(argsOf("ft._part", "keys"), e.name), ""
 }
 
-// add takes the reply to a part. That to FT._PART KEYS has the number of all keys, and some of them.
+// add processes the reply to a part. The reply to FT._PART KEYS is the total number of keys, followed by some of the
+// keys.
 func (e *emptying) add(reply resp.Value) {
 	e.division.bytes = 0 // no reply is kept
 	if !e.asked {
@@ -188,7 +194,7 @@ func (e *emptying) add(reply resp.Value) {
 	}
 }
 
-// unlinks returns the parts that delete some keys.
+// unlinks returns the UNLINK parts that delete keys, grouped by shard.
 func (e *emptying) unlinks(keys [][]byte) (parts [][][]byte) {
 	for _, all := range partition(e.layout, keys, func(key []byte) []byte { return key }) {
 		for some := range slices.Chunk(all, unlinkedKeys) {

@@ -7,18 +7,19 @@ import (
 	"duva/cluster/internal/command/splitcheck"
 )
 
-// A round is filled by the layout of its routes. A shard that has split returns its batches, and when the routes have
-// its children, Reroute passes the commands on to them:
+// A round is built using the layout in its routes. A shard that has since split returns its batches unexecuted. Once
+// the routes include the child shards, Reroute passes the commands on to them:
 //
-//	commands with keys    get one batch for each child, in their order
-//	a transaction         moves to the child with its slot, or runs nothing if the client watches keys
+//	commands with keys    get one batch per child, in order
+//	a transaction         moves to the child with its slot, or is aborted if the client watches keys
 //	FLUSHALL              is repeated for each child
 //	a part                gets errSplit if no single child can run it, and its division plans it again
 
-// errSplit refuses a command that was planned for other shards than the routes have. Clients do not see it.
+// errSplit rejects a command that was planned for a different set of shards than the routes have. It is internal, and
+// is not sent to clients.
 const errSplit = "TRYAGAIN the shard has split: send the command again"
 
-// complete fills in the fields of new routes that follow from this node's keyspace and from the routes before.
+// complete fills in the fields of new routes that derive from this node's keyspace and from the previous routes.
 func (sh *Shared) complete(to, before *Routes) {
 	switch live := sh.Layout; {
 	case to.Layout == nil:
@@ -42,13 +43,13 @@ func (sh *Shared) complete(to, before *Routes) {
 	}
 }
 
-// HasSplit reports whether the routes know of a split.
+// HasSplit reports whether the routes reflect at least one shard split.
 func (to *Routes) HasSplit() bool {
 	return to != nil && to.Layout != nil && to.Layout.Numbers() > to.Layout.Shards
 }
 
-// Keeps reports whether this node leads the slots of a shard, or has led them until a split after which they have no
-// leader yet. A child that only the keyspace knows counts like its parent. A shard that has split is not kept.
+// Keeps reports whether this node leads a shard's slots, or led them until a split and they have no new leader yet. A
+// child that the keyspace has, but the routes do not, counts as its parent. Keeps is false for a shard that has split.
 func (to *Routes) Keeps(shard int) bool {
 	if to.Layout != nil {
 		shard = min(shard, to.Layout.Shard(to.Layout.FirstSlot(shard))) // ancestors have lower numbers
@@ -56,7 +57,7 @@ func (to *Routes) Keeps(shard int) bool {
 	return to.Shards[shard].Led || slices.Contains(to.inherited, shard)
 }
 
-// Heirs returns the present shards that have the slots of a shard: itself, or its descendants.
+// Heirs returns the current shards that cover a shard's slots: the shard itself, or its descendants if it has split.
 func (to *Routes) Heirs(shard int) (heirs []int) {
 	l := to.Layout
 	for slot := l.FirstSlot(shard); slot < l.EndSlot(shard); slot = l.EndSlot(l.Shard(slot)) {
@@ -65,12 +66,12 @@ func (to *Routes) Heirs(shard int) (heirs []int) {
 	return heirs
 }
 
-// covers reports whether a slot belongs to a shard, which need not be present.
+// covers reports whether a slot is in a shard's range. The shard may already have split.
 func covers(l *cache.Layout, shard, slot int) bool {
 	return l.FirstSlot(shard) <= slot && slot < l.EndSlot(shard)
 }
 
-// layoutOf returns the layout for a round with some routes.
+// layoutOf returns the layout of the routes, or the node's own layout if to is nil.
 func (sh *Shared) layoutOf(to *Routes) *cache.Layout {
 	if to == nil {
 		return sh.Layout
@@ -78,11 +79,11 @@ func (sh *Shared) layoutOf(to *Routes) *cache.Layout {
 	return to.Layout
 }
 
-// followSplit passes the rest of batch n on to the children of its shard, which the round's routes do not have.
+// followSplit passes the rest of batch n to the children of its shard, which is no longer in the round's routes.
 func (s *Session) followSplit(r *Round, n int) {
 	b := &r.batches[n]
 	first := b.First
-	b.Abandon() // the slices of a long command were those of the parent
+	b.Abandon() // a long command's progress applied to the parent shard
 	b.First = first
 	switch {
 	case r.kind == Exec:
@@ -94,15 +95,16 @@ func (s *Session) followSplit(r *Round, n int) {
 	default:
 		s.regroup(r, n)
 	}
-	for i := range r.calls { // the batches may have moved
+	for i := range r.calls { // r.batches may have been reallocated
 		if c := &r.calls[i]; c.by != own && c.Reply != nil {
 			c.Reply = &r.batches[c.by].Reply
 		}
 	}
 }
 
-// regroup sorts the rest of batch n by shard. The first command stays in it, unless it is refused. If the
-// client's order counts, only neighbours share a batch: the driver resumes the batches one after another.
+// regroup splits the rest of batch n by shard. The first command stays in batch n unless it is rejected. If the
+// client's order must be preserved, only consecutive commands share a batch, and the driver resumes the batches one
+// after another.
 func (s *Session) regroup(r *Round, n int) {
 	parent, proto, byShard := r.targets[n], r.batches[n].Reply.Proto, map[int]int{}
 	r.batches[n].First = nil
@@ -126,7 +128,7 @@ func (s *Session) regroup(r *Round, n int) {
 		default:
 			by = r.addTarget(shard)
 		}
-		if ordered { // without legs, because each would keep a connection until the round ends
+		if ordered { // no legs, because each would tie up a connection until the round ends
 			clear(byShard)
 		} else if !known {
 			r.legs.regrouped = append(r.legs.regrouped, by)
@@ -136,7 +138,7 @@ func (s *Session) regroup(r *Round, n int) {
 	}
 }
 
-// answerAlone completes a call that no child of a shard can run, in a batch of its own.
+// answerAlone completes a call that no single child of the parent shard can run. The call gets its own batch.
 func (s *Session) answerAlone(r *Round, c *call, parent int, proto int8) {
 	c.by = r.addTarget(parent)
 	r.batch(c, proto)
@@ -154,7 +156,8 @@ func (s *Session) answerAlone(r *Round, c *call, parent int, proto int8) {
 	c.refused, c.To = true, b.Reply.End(c.From)
 }
 
-// rekey gives keys their shards in a layout. It returns the shard of all of them, or several, also if there is no key.
+// rekey updates each key's shard according to layout l. It returns their common shard, or the constant several if they
+// differ or there are no keys.
 func rekey(l *cache.Layout, keys []cache.Key) int {
 	for i := range keys {
 		keys[i].Shard = int32(l.Shard(l.Slot(keys[i].Bytes)))
@@ -165,14 +168,14 @@ func rekey(l *cache.Layout, keys []cache.Key) int {
 	return shardOf(keys)
 }
 
-// retarget gives batch n another target.
+// retarget changes the target of batch n.
 func (r *Round) retarget(n, target int) {
 	r.numbers[r.targets[n]] = 0
 	r.targets[n] = target
 	r.number(n)
 }
 
-// flushHeirs replaces batch n of a Flush round by one for each heir of its shard.
+// flushHeirs replaces batch n of a Flush round with one batch for each descendant of its shard.
 func (r *Round) flushHeirs(n int) {
 	var complete []int
 	for i := range r.used() {
@@ -193,16 +196,16 @@ func (r *Round) flushHeirs(n int) {
 		c.Args, c.by = args, r.addTarget(shard)
 		r.batch(c, r.batches[n].Reply.Proto)
 	}
-	for _, i := range complete { // addCall may have linked their calls again
+	for _, i := range complete { // addCall may have relinked the calls of completed batches
 		r.batches[i].First = nil
 	}
 }
 
-// moveExec moves the transaction of an Exec round to the present shard of its slot.
+// moveExec moves the transaction in an Exec round to the shard that now owns its slot.
 func (s *Session) moveExec(r *Round) {
 	e, b := &r.exec, &r.batches[0]
 	switch {
-	case b.First.Answered(): // it has taken effect, and any shard can complete it
+	case b.First.Answered(): // the origin has already responded, so any shard can complete it
 	case e.watched:
 		r.Touch()
 		return
@@ -220,7 +223,8 @@ func (s *Session) moveExec(r *Round) {
 	}
 }
 
-// partition sorts things by the shards of their keys. The groups, and the things in each, keep their order.
+// partition groups items by the shard of their key. Groups appear in order of their first item, and items keep their
+// order within a group.
 func partition[T any](l *cache.Layout, all []T, key func(T) []byte) (groups [][]T) {
 	numbers := map[int]int{}
 	for _, thing := range all {
@@ -235,14 +239,15 @@ func partition[T any](l *cache.Layout, all []T, key func(T) []byte) (groups [][]
 	return groups
 }
 
-// noteHazard reports to the node that the client uses a feature which a split of the shard would break.
+// noteHazard tells the node that the client relies on a feature that splitting the shard would break.
 func (s *Session) noteHazard(kind splitcheck.Kind, shard int) {
 	if s.shared.Hazard != nil {
 		s.shared.Hazard(kind, shard)
 	}
 }
 
-// noteUnsharded notes a command of a replicated cluster that a sharded one would refuse, or run in several steps.
+// noteUnsharded records a hazard if a replicated cluster runs a command that a sharded cluster would reject or run
+// non-atomically.
 func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 	switch {
 	case cmd == s.shared.swapDB:
@@ -256,25 +261,25 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 		s.noteCommand(splitcheck.Script, cmd, args)
 	case !cmd.Separable(args):
 		s.noteCommand(splitcheck.Command, cmd, args)
-	case cmd.Flags&cache.DenyOOM != 0 && !s.shared.divisible(cmd, args): // it stores values
+	case cmd.Flags&cache.DenyOOM != 0 && !s.shared.divisible(cmd, args): // a command that stores values
 		s.noteCommand(splitcheck.MultiSet, cmd, args)
 	}
 }
 
-// noteCommand is noteHazard for a command of a replicated cluster whose keys are in several slots.
+// noteCommand records a hazard, along with example keys, for a cross-slot command in a replicated cluster.
 func (s *Session) noteCommand(kind splitcheck.Kind, cmd *cache.Command, args [][]byte) {
 	s.noteHazard(kind, 0)
 	s.noteKeys(queued{cmd: cmd, args: args})
 }
 
-// noteTxn takes the open transaction, which the cluster accepts.
+// noteTxn records any hazard in the open transaction, which the cluster has accepted.
 func (s *Session) noteTxn() {
 	if !s.divisibleTxn() {
 		s.noteSlot(s.multi.slot)
 	}
 }
 
-// noteSlot takes the slot of a WATCH or a transaction that the cluster accepts.
+// noteSlot records any hazard implied by the slot of an accepted WATCH or transaction.
 func (s *Session) noteSlot(slot int) {
 	switch {
 	case slot == manySlots:

@@ -1,7 +1,7 @@
 package session
 
-// noteKeys reports two keys of some commands that are in different slots, if there are any. With spread-keys it prefers
-// a key of the home and a named one, because named keys alone may be divided.
+// noteKeys reports an example of two keys in commands that are in different slots, if there are any. With spread-keys,
+// it prefers a pair that includes a key in the home shard, because a transaction with only spread keys can be divided.
 func (s *Session) noteKeys(commands ...queued) {
 	if s.shared.HazardKeys == nil {
 		return
