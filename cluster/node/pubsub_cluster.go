@@ -99,7 +99,7 @@ func (b *broadcaster) start(a *nodeActor) {
 
 // usesHub reports whether messages go through the Hub. While any member runs an older release, they are sent without
 // sequence numbers instead.
-func (b *broadcaster) numbers() bool { return b.hub != nil && !b.audience.Older }
+func (b *broadcaster) usesHub() bool { return b.hub != nil && !b.audience.Older }
 
 // publish sends a message to the subscribers on all nodes, and returns the number of local subscribers. If done is not
 // nil, it receives the total across all nodes (see broadcast.Hub.Publish).
@@ -123,7 +123,7 @@ func (b *broadcaster) send(m broadcast.Message, done func(subscribers int)) {
 	n := b.actor.node
 	switch {
 	case !n.Clustered(), m.Shard && !b.spreadsShards():
-	case b.numbers():
+	case b.usesHub():
 		b.sentMu.Lock()
 		b.sent.Add(&m)
 		b.sentMu.Unlock()

@@ -171,7 +171,7 @@ type heldMessage struct {
 }
 
 // maxHeldBytes limits the messages buffered by an earlySubscriptions. Beyond it, the client is disconnected.
-const mostHeldBytes = 32 << 20
+const maxHeldBytes = 32 << 20
 
 // subscribeEarly reports whether a transaction has to wait for its early subscriptions to be set up. If so, Emit later
 // calls endPrefetch.
@@ -218,7 +218,7 @@ func (c *Client) subscription(n channelName) *subscription {
 
 // hold buffers a message for a channel or pattern.
 func (e *earlySubscriptions) hold(to *channel, encoded []byte) {
-	if e.bytes += len(encoded); e.bytes > mostHeldBytes {
+	if e.bytes += len(encoded); e.bytes > maxHeldBytes {
 		e.client.Disconnect("too many messages have arrived during the transaction in which it has subscribed")
 		return
 	}

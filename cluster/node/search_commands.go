@@ -24,7 +24,7 @@ const (
 )
 
 // dropBatchSize is the number of keys that FT.DROPINDEX DD looks up per search.
-const deletedAtOnce = 10_000
+const dropBatchSize = 10_000
 
 // replyFunc completes a command with err, or with the reply that write appends if err is nil.
 type replyFunc func(err error, write func(*resp.Reply))
@@ -174,7 +174,7 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	case c.sess.Divided() && cache.Is(args[1], "keys") && call.DB != 0:
 		call.Reply.Error(errIndexElsewhere)
 	case c.sess.Divided() && cache.Is(args[1], "keys"):
-		search := bytes.Fields([]byte("FT.SEARCH index * NOCONTENT LIMIT 0 " + strconv.Itoa(deletedAtOnce)))
+		search := bytes.Fields([]byte("FT.SEARCH index * NOCONTENT LIMIT 0 " + strconv.Itoa(dropBatchSize)))
 		search[1] = args[2]
 		c.query(a.node.shared.Table.Lookup([]byte("ft.dropindex")), search, func(result *cache.Query, r *resp.Reply, took time.Duration) {
 			flat := resp.Reply{Proto: 2}

@@ -12,7 +12,7 @@ import (
 
 // idleTimeBatch limits the number of keys in one pipeline to a peer, because its replies are only read after all of it
 // has been sent.
-const idleTimeWave = 1024
+const idleTimeBatch = 1024
 
 // prefetchIdleTimes starts fetching the idle times that a round needs, and reports whether there are any. If so, Emit
 // later calls endPrefetch.
@@ -41,17 +41,17 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 		c.join.Done()
 		return
 	}
-	wave, asked, owner := calls[:min(len(calls), idleTimeWave)], c.node.now(), c.node.shards[0]
+	batch, asked, owner := calls[:min(len(calls), idleTimeBatch)], c.node.now(), c.node.shards[0]
 	var commands []byte
-	for _, call := range wave {
+	for _, call := range batch {
 		args := [][]byte{[]byte("object"), []byte("idletime"), call.Keys[0].Bytes}
 		commands = c.sess.AppendForwarded(commands, call.DB, args)
 	}
 	// Add a PING, because a Line assumes that a lone command is a WATCH, and would need another round trip to undo it.
 	commands = resp.AppendCommandString(commands, "ping")
-	line.Forward(2, commands, len(wave)+1, func(answer []byte, _ bool, _ error) {
+	line.Forward(2, commands, len(batch)+1, func(answer []byte, _ bool, _ error) {
 		owner.schedule(func() {
-			for _, call := range wave {
+			for _, call := range batch {
 				v, n, err := resp.Decode(answer)
 				if err != nil || !c.node.Replicated() { // the line may have failed, or the shard may have split
 					break
@@ -61,7 +61,7 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 					owner.space.HearIdleTime(call.DB, &call.Keys[0], v.Int, asked)
 				}
 			}
-			c.fetchIdleTimes(line, calls[len(wave):])
+			c.fetchIdleTimes(line, calls[len(batch):])
 		})
 	})
 }
