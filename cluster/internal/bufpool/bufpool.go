@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	leastBytes = 64
-	classes    = 65 // four size classes per power of two, from minBytes to bulk.RecycledBytes
+	minBytes = 64
+	classes  = 65 // four size classes per power of two, from minBytes to bulk.RecycledBytes
 
 	// keptBytes limits the total size of free slices below largeBytes. At the limit, all of them are dropped, so that
 	// sizes that are no longer needed cannot hog the pool.
@@ -25,7 +25,7 @@ var free struct {
 
 // classOf returns the smallest size class that fits n bytes, and its capacity.
 func classOf(n int) (class, capacity int) {
-	last := max(n, leastBytes) - 1
+	last := max(n, minBytes) - 1
 	shift := bits.Len(uint(last)) - 3
 	steps := last>>shift + 1 // from 5 to 8
 	return 4*shift + steps - 20, steps << shift

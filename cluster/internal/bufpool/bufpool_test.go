@@ -13,7 +13,7 @@ func TestEachLengthHasAClassThatWastesAQuarterAtMost(t *testing.T) {
 	for n := range bulk.RecycledBytes + 1 {
 		class, capacity := classOf(n)
 		known := capacities[class]
-		if capacity < n || capacity > max(leastBytes, n+n/4) || known != 0 && known != capacity {
+		if capacity < n || capacity > max(minBytes, n+n/4) || known != 0 && known != capacity {
 			t.Fatalf("%d bytes get class %d with %d bytes", n, class, capacity)
 		}
 		capacities[class] = capacity

@@ -68,8 +68,8 @@ func (s *shelf) put(b []byte) (dropped int) {
 }
 
 // shrink drops slices from the lists in round-robin order until at most target bytes are left.
-func (s *shelf) shrink(most int) (dropped int) {
-	for s.bytes > most {
+func (s *shelf) shrink(target int) (dropped int) {
+	for s.bytes > target {
 		s.hand = (s.hand + 1) % len(s.lists)
 		dropped += cap(s.pop(s.hand))
 	}

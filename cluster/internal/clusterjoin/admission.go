@@ -14,7 +14,7 @@ const (
 	// Without a limit, a proxy that keeps a dead connection open would lock out a moved node forever.
 	PauseTimeout = 30 * time.Second
 
-	probeTerm  = 3 * time.Second        // how long a probe's result is valid; a refused node redials every second
+	probeTTL   = 3 * time.Second        // how long a probe's result is valid; a refused node redials every second
 	probePause = 100 * time.Millisecond // the delay between probes for one claim
 	maxClaims  = 4                      // per node; another claim evicts the oldest, which starts over
 	maxNodes   = 1024                   // at this limit, the records of non-members are dropped
@@ -173,7 +173,7 @@ func (c *claim) judge(record Process, connected bool, now time.Duration) (Verdic
 	switch {
 	case c.refuted(record):
 		return copyOf(c.original), nil
-	case ended && now < c.probed+probeTerm:
+	case ended && now < c.probed+probeTTL:
 		return Verdict{}, nil
 	case c.probing || c.evidence != unknown && now < c.probed+probePause:
 		return Verdict{Pending: true}, nil

@@ -24,7 +24,7 @@ type Session struct {
 }
 
 // maxSubscriptions limits a session's channels and patterns combined. Further subscriptions get an error.
-const mostSubscriptions = 64
+const maxSubscriptions = 64
 
 // request is a command that a session runs.
 type request struct {
@@ -220,8 +220,8 @@ func (s *Session) subscribe(list *[]string, r *request) {
 	for _, arg := range r.args[1:] {
 		name := string(arg)
 		if !slices.Contains(*list, name) {
-			if s.subscriptions() == mostSubscriptions {
-				r.out.Error(fmt.Sprintf("ERR a connection to the sentinel-port may have %d subscriptions", mostSubscriptions))
+			if s.subscriptions() == maxSubscriptions {
+				r.out.Error(fmt.Sprintf("ERR a connection to the sentinel-port may have %d subscriptions", maxSubscriptions))
 				return
 			}
 			*list = append(*list, name)

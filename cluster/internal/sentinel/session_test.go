@@ -78,7 +78,7 @@ func TestSubscribersHearOfASwitch(t *testing.T) {
 	do(&s, "UNSUBSCRIBE")
 	assert.Equal(t, "*3 $12 punsubscribe $1 * :1", do(&s, "PUNSUBSCRIBE *"))
 	assert.Empty(t, heard())
-	for i := 1; i < mostSubscriptions; i++ {
+	for i := 1; i < maxSubscriptions; i++ {
 		do(&s, fmt.Sprint("SUBSCRIBE c", i))
 	}
 	assert.Contains(t, do(&s, "SUBSCRIBE more"), "-ERR a connection to the sentinel-port may have")

@@ -50,7 +50,9 @@ func (n *Notes) exampleSince(shard int, from cache.Millis) string {
 }
 
 // Example describes two keys that were used together in a shard within the last day, or returns "".
-func (n *Notes) Example(shard int, now cache.Millis) string { return n.exampleSince(shard, now-term) }
+func (n *Notes) Example(shard int, now cache.Millis) string {
+	return n.exampleSince(shard, now-retention)
+}
 
 // WithExample appends the result of Example to an error message.
 func WithExample(refusal, keys string) string {

@@ -46,7 +46,7 @@ var phrases = [...]string{
 func (k Kind) String() string { return phrases[k] }
 
 const (
-	term       cache.Millis = 24 * 60 * 60 * 1000 // how long a use is remembered
+	retention  cache.Millis = 24 * 60 * 60 * 1000 // how long a use is remembered
 	resolution cache.Millis = 1000                // keeps frequent uses from taking the exclusive lock
 )
 
@@ -89,7 +89,7 @@ func (n *Notes) since(u use, from cache.Millis) bool {
 func (n *Notes) Recent(l *cache.Layout, shard int, now cache.Millis) (used []string) {
 	for kind := range Kind(len(phrases)) {
 		for s, ok := shard, true; ok && (s == shard || kind <= Watch); s, ok = l.Parent(s) {
-			if n.since(use{kind, s}, now-term) {
+			if n.since(use{kind, s}, now-retention) {
 				used = append(used, kind.String())
 				break
 			}

@@ -15,9 +15,9 @@ func TestAUseCountsForADayAndInDescendants(t *testing.T) {
 	n.Note(Script, 0, 9000)
 	n.Note(Script, 0, 1000) // as from the replay of a log
 	n.Note(Watch, 2, 9000)
-	assert.Equal(t, []string{Script.String(), "SWAPDB"}, n.Recent(l, 0, term))
-	assert.Equal(t, []string{Script.String()}, n.Recent(l, 0, term+5000))
-	assert.Equal(t, []string{Script.String()}, n.Recent(l, 1, term))
-	assert.Equal(t, []string{Script.String(), Watch.String()}, n.Recent(l, l.Children(2)[1], term))
-	assert.Empty(t, n.Recent(l, 2, term+9000))
+	assert.Equal(t, []string{Script.String(), "SWAPDB"}, n.Recent(l, 0, retention))
+	assert.Equal(t, []string{Script.String()}, n.Recent(l, 0, retention+5000))
+	assert.Equal(t, []string{Script.String()}, n.Recent(l, 1, retention))
+	assert.Equal(t, []string{Script.String(), Watch.String()}, n.Recent(l, l.Children(2)[1], retention))
+	assert.Empty(t, n.Recent(l, 2, retention+9000))
 }

@@ -63,8 +63,8 @@ func convertAll(sources, target string) error {
 }
 
 // sample returns up to limit evenly spaced values.
-func sample(all [][]byte, most int) [][]byte {
-	some := make([][]byte, min(len(all), most))
+func sample(all [][]byte, limit int) [][]byte {
+	some := make([][]byte, min(len(all), limit))
 	for i := range some {
 		some[i] = all[int64(i)*int64(len(all))/int64(len(some))]
 	}
