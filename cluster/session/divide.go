@@ -43,7 +43,7 @@ type division struct {
 	serial   bool         // the driver can run only one part at a time; see Round.Supply
 	vital    bool         // the command is a transaction that writes; see resp.Reply.Vital
 	layout   cache.Layout // the layout from which the current part was planned
-	joiner
+	scatterPlan
 	parallel *parallelRead // if not nil, used instead of cmd and scatterPlan
 	txn      *dividedTxn   // if not nil, used instead of a scatterPlan for EXEC
 
@@ -52,7 +52,7 @@ type division struct {
 	emitted resp.Reply // scratch buffer for the reply to the current part
 	reply   []byte     // reply bytes collected so far
 	bytes   int64      // total size of the replies to all parts
-	fault   string     // the error that ended the command, or ""
+	errText string     // the error that ended the command, or ""
 	changed bool       // a part may have written
 	givenUp bool       // a part timed out waiting for a leader, so later parts do not wait
 	booked  bool       // the command is a sweep that is registered with SweepMemory
@@ -60,7 +60,7 @@ type division struct {
 }
 
 // scatterPlan produces the parts of a divided command and merges their replies.
-type joiner interface {
+type scatterPlan interface {
 	// next returns the next part and the node that must run it, or "" to route it normally. args is nil after the last
 	// part. If the part's shard splits, next is called again without a call to add.
 	next() (args [][]byte, peer string)
@@ -74,7 +74,7 @@ type joiner interface {
 // wave is a plan whose parts can run concurrently. It still receives their replies in order.
 type wave interface {
 	// partAt returns the part i positions after the next one, or nil if there is none.
-	beside(i int) [][]byte
+	partAt(i int) [][]byte
 }
 
 // wave returns the division's wave, or nil if its parts must run one after another. d may be nil.
@@ -87,14 +87,14 @@ func (d *division) wave() wave {
 	case d.txn != nil:
 		return d.txn
 	}
-	w, _ := d.joiner.(wave)
+	w, _ := d.scatterPlan.(wave)
 	return w
 }
 
 // admitWave adds more parts to a round that already has the first one. Parts that cannot join it run in a later round.
 func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 	for r.kind == Spread && r.hasRoom(1) {
-		part := w.beside(r.Requests())
+		part := w.partAt(r.Requests())
 		if part == nil || !s.admit(r, part, seed) {
 			break
 		}
@@ -164,29 +164,29 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 	}
 	d := &division{cmd: cmd, args: cloneArgs(args), whole: s.whole(), layout: *s.shared.layoutOf(r.routes)}
 	d.serial = !r.supplied()
-	fault := ""
+	errText := ""
 	switch layout := &d.layout; {
 	case cmd == s.shared.clusterScan:
-		d.joiner, fault = newSlotScanning(layout, d.args)
+		d.scatterPlan, errText = newSlotScanPlan(layout, d.args)
 	case cmd == s.shared.flushSlot:
-		d.joiner, fault = newSlotFlush(layout, d.args)
+		d.scatterPlan, errText = newSlotFlush(layout, d.args)
 	case cmd == s.shared.dropIndex:
-		d.joiner, d.forwards = &emptying{layout: layout, division: d, name: d.args[1]}, true
+		d.scatterPlan, d.forwards = &dropIndexPlan{layout: layout, division: d, name: d.args[1]}, true
 	case cmd.Flags&cache.Write != 0 && !cmd.Has(cache.PerKey) && !cache.AllowsFlush(args):
-		fault = cache.ErrSyntax
+		errText = cache.ErrSyntax
 	case cmd.Has(trait.OnOrigins):
-		d.joiner = &eachLeader{division: d, began: s.micros, micros: &s.micros}
+		d.scatterPlan = &eachLeader{division: d, began: s.micros, micros: &s.micros}
 	case !everywhere:
-		d.joiner = &undivided{args: d.args}
+		d.scatterPlan = &undivided{args: d.args}
 	default:
-		d.joiner = newJoiner(layout, r.routes, cmd, d.args, s.db, int(s.micros))
+		d.scatterPlan = newScatterPlan(layout, r.routes, cmd, d.args, s.db, int(s.micros))
 	}
-	if fault != "" {
-		s.addError(r, cmd, args, fault)
+	if errText != "" {
+		s.addError(r, cmd, args, errText)
 		return true
 	}
 	if s.shared.dropsIndexes(cmd, s.db) {
-		d.joiner = &flushing{joiner: d.joiner, division: d}
+		d.scatterPlan = &indexFlushPlan{scatterPlan: d.scatterPlan, division: d}
 	}
 	d.silent, s.division = s.mute.next(), d
 	s.nextPart()
@@ -197,7 +197,7 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 // the next round carries the reply.
 func (s *Session) nextPart() {
 	d := s.division
-	if d.fault == "" {
+	if d.errText == "" {
 		d.layout = *s.shared.layoutOf(s.shared.Routes())
 		if d.txn != nil {
 			s.held = d.txn.next()
@@ -221,10 +221,10 @@ func (s *Session) concludeDivision(r *Round) {
 	c := s.addOwn(r)
 	c.Cmd, c.Args, c.silent, r.silence = d.cmd, d.args, d.silent, d.silent
 	switch {
-	case d.fault != "" && d.changed:
-		r.mine.Error(partlyDone(d.fault))
-	case d.fault != "":
-		r.mine.Error(d.fault)
+	case d.errText != "" && d.changed:
+		r.mine.Error(partlyDone(d.errText))
+	case d.errText != "":
+		r.mine.Error(d.errText)
 	default:
 		d.join(&r.mine)
 	}
@@ -294,9 +294,9 @@ const (
 func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
-		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
+		d.errText = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
 	} else if bounds != nil && !d.vital && d.bytes > longDivided && !bounds.Shared.Fits(dividedCopies*d.bytes) {
-		d.fault = "ERR the reply needs more memory than the machine has left: read fewer values at once"
+		d.errText = "ERR the reply needs more memory than the machine has left: read fewer values at once"
 	} else if d.parallel == nil || len(d.reply) <= maxParallelBytes {
 		d.reply = d.emitted.AppendTo(d.reply)
 	}
@@ -313,26 +313,26 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	writes := part != nil &&
 		(part.Name == cache.ClearShard.Name || part.Has(cache.PerKey) && d.cmd.Flags&cache.Write != 0)
 	if err != nil || len(d.reply) == 0 { // the replies are too long, or the client is being disconnected
-		d.fault = cmp.Or(d.fault, errOutcomeUnknown)
+		d.errText = cmp.Or(d.errText, errOutcomeUnknown)
 		d.changed = d.changed || writes
 		return
 	}
 	d.reply = d.reply[n:]
 	d.changed = d.changed || writes && (reply.Kind != resp.KindError || bytes.HasPrefix(reply.Text, []byte("UNKNOWN")))
 	switch {
-	case d.fault != "":
-	case d.singleSweeping() != nil:
+	case d.errText != "":
+	case d.singleSweepPlan() != nil:
 		d.add(reply)
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
-		if w, ok := d.joiner.(*splitting); ok {
+		if w, ok := d.scatterPlan.(*multiKeyPlan); ok {
 			w.skip()
 		} else if part.Has(cache.AllKeys) { // a flush that was not divided, because there was only one shard
-			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
+			d.scatterPlan = newScatterPlan(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && d.cmd.Has(trait.Barrier) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
 		d.add(reply) // this node lost leadership, so eachLeader starts another tour
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
-		d.fault = partFault(reply.Text)
+		d.errText = partError(reply.Text)
 	default:
 		d.routes = r.routes
 		d.add(reply)
@@ -340,7 +340,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 }
 
 // partError converts a part's error into the error for the whole command.
-func partFault(text []byte) string {
+func partError(text []byte) string {
 	if bytes.HasPrefix(text, []byte("ERR unknown command")) {
 		return "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
 	}
@@ -348,11 +348,11 @@ func partFault(text []byte) string {
 }
 
 // partlyDone returns the error for a write that failed after some of its parts may have taken effect.
-func partlyDone(fault string) string {
-	if strings.HasPrefix(fault, "UNKNOWN ") {
-		return fault
+func partlyDone(errText string) string {
+	if strings.HasPrefix(errText, "UNKNOWN ") {
+		return errText
 	}
-	return "UNKNOWN only a part of the command has taken effect, so send it again: " + fault
+	return "UNKNOWN only a part of the command has taken effect, so send it again: " + errText
 }
 
 // part looks up a command in partRows. It returns nil if there is no match, the session may not run the command, or its

@@ -15,7 +15,7 @@ import (
 // divide_slots.go.
 
 // newScatterPlan returns the plan for a command that runs in database db. chance is the random seed for RANDOMKEY.
-func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {
+func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) scatterPlan {
 	switch cmd.Name {
 	case "dbsize":
 		return &eachShard{part: "shardsize", layout: layout, result: resp.Value{Kind: resp.KindInt}}
@@ -24,12 +24,12 @@ func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]by
 	case "flushall", "flushdb":
 		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], layout: layout}
 	case "scan":
-		return &scanning{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
+		return &scanPlan{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
 	case "keys":
-		return &scanning{layout: layout, cursor: []byte("0"), options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
+		return &scanPlan{layout: layout, cursor: []byte("0"), options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
 	}
 	if cmd.Has(cache.PerKey) {
-		return splitKeys(layout, cmd, args)
+		return newMultiKeyPlan(layout, cmd, args)
 	}
 	return &eachNode{args: args, peers: append([]string{""}, to.Peers...), lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}
 }
@@ -73,7 +73,7 @@ type randomKey struct {
 	chance    *rand.Rand
 }
 
-func newRandomKey(layout *cache.Layout, chance int) joiner {
+func newRandomKey(layout *cache.Layout, chance int) scatterPlan {
 	take := eachShard{part: "shardrandomkey", layout: layout}
 	if len(layout.Present()) == 1 {
 		return &take
@@ -114,7 +114,7 @@ func appendPlain(to *resp.Reply, v resp.Value) {
 const scanEnough = 10
 
 // scanPlan is the plan for SCAN, and for KEYS, which runs as a full scan.
-type scanning struct {
+type scanPlan struct {
 	layout  *cache.Layout
 	cursor  []byte
 	options [][]byte
@@ -127,7 +127,7 @@ type scanning struct {
 	shard int // the shard that seen covers; after a split, its children repeat some keys
 }
 
-func (s *scanning) next() ([][]byte, string) {
+func (s *scanPlan) next() ([][]byte, string) {
 	if s.ended {
 		return nil, ""
 	}
@@ -135,7 +135,7 @@ func (s *scanning) next() ([][]byte, string) {
 	return append([][]byte{[]byte("shardscan"), shard, s.cursor}, s.options...), ""
 }
 
-func (s *scanning) add(reply resp.Value) {
+func (s *scanPlan) add(reply resp.Value) {
 	if s.seen == nil {
 		s.seen, s.shard = map[string]bool{}, s.layout.ShardOfCursor(s.cursor)
 	}
@@ -153,7 +153,7 @@ func (s *scanning) add(reply resp.Value) {
 	s.ended = string(s.cursor) == "0" || s.enough != 0 && (within || len(s.keys) >= s.enough)
 }
 
-func (s *scanning) join(to *resp.Reply) {
+func (s *scanPlan) join(to *resp.Reply) {
 	if s.enough != 0 {
 		to.Array(2)
 		to.Bulk(s.cursor)
@@ -165,7 +165,7 @@ func (s *scanning) join(to *resp.Reply) {
 }
 
 // multiKeyPlan runs a command such as MGET or DEL once for each shard that has some of its keys.
-type splitting struct {
+type multiKeyPlan struct {
 	layout  *cache.Layout
 	planned cache.Layout // the layout by which places is grouped
 	cmd     *cache.Command
@@ -178,13 +178,13 @@ type splitting struct {
 	counts bool         // an integer reply is a key count, so the parts are summed
 }
 
-func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitting {
+func newMultiKeyPlan(layout *cache.Layout, cmd *cache.Command, args [][]byte) *multiKeyPlan {
 	keys, _ := cmd.CountKeys(args)
 	all := make([]int, keys)
 	for place := range all {
 		all[place] = place
 	}
-	s := &splitting{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: countsKeys(cmd)}
+	s := &multiKeyPlan{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: countsKeys(cmd)}
 	if cmd.Has(cache.GetsStrings) {
 		s.values = make([]resp.Value, keys)
 	}
@@ -194,7 +194,7 @@ func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitti
 // countsKeys reports whether an integer in the reply to a Separable command is a number of keys.
 func countsKeys(cmd *cache.Command) bool { return cmd.Name != "msetex" }
 
-func (s *splitting) next() ([][]byte, string) {
+func (s *multiKeyPlan) next() ([][]byte, string) {
 	if s.done == len(s.places) {
 		return nil, ""
 	}
@@ -203,10 +203,10 @@ func (s *splitting) next() ([][]byte, string) {
 		s.places = append(s.places[:s.done], partition(s.layout, slices.Concat(s.places[s.done:]...), key)...)
 		s.planned = *s.layout
 	}
-	return s.beside(0), ""
+	return s.partAt(0), ""
 }
 
-func (s *splitting) beside(i int) [][]byte {
+func (s *multiKeyPlan) partAt(i int) [][]byte {
 	if s.done+i == len(s.places) {
 		return nil
 	}
@@ -215,12 +215,12 @@ func (s *splitting) beside(i int) [][]byte {
 
 // skip is called instead of add for a part that did not run because its shard split. The part moves to the end of the
 // queue.
-func (s *splitting) skip() {
+func (s *multiKeyPlan) skip() {
 	skipped := s.places[s.done]
 	s.places = append(slices.Delete(s.places, s.done, s.done+1), skipped)
 }
 
-func (s *splitting) add(reply resp.Value) {
+func (s *multiKeyPlan) add(reply resp.Value) {
 	for i, value := range reply.List {
 		s.values[s.places[s.done][i]] = value
 	}
@@ -231,7 +231,7 @@ func (s *splitting) add(reply resp.Value) {
 	s.done++
 }
 
-func (s *splitting) join(to *resp.Reply) {
+func (s *multiKeyPlan) join(to *resp.Reply) {
 	if s.values == nil {
 		appendPlain(to, s.result)
 		return

@@ -59,7 +59,7 @@ func (e *eachLeader) next() ([][]byte, string) {
 	}
 	if e.planned != e.division.layout {
 		if e.tours == maxTours {
-			e.division.fault = errLeadersMove
+			e.division.errText = errLeadersMove
 			return nil, ""
 		}
 		e.beginTour()
@@ -108,7 +108,7 @@ func (e *eachLeader) add(reply resp.Value) {
 	at, failed := e.stops[0], reply.Kind == resp.KindError
 	switch {
 	case failed && e.namesWrite():
-		e.division.fault = "UNKNOWN the outcome of this command is not known: " + string(reply.Text)
+		e.division.errText = "UNKNOWN the outcome of this command is not known: " + string(reply.Text)
 	case failed, at.kind == confirmLeader && e.leaderOf(at.shard) != at.leader:
 		e.planned = cache.Layout{}
 		return

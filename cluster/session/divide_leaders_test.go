@@ -24,6 +24,6 @@ func TestATourBeginsAgainIfALeaderHasChanged(t *testing.T) {
 		e.add(resp.Value{Int: 1})
 	}
 	assert.Equal(t, []string{"old", "new"}, visited)
-	assert.Empty(t, d.fault)
+	assert.Empty(t, d.errText)
 	assert.EqualValues(t, 1, e.result.Int)
 }

@@ -18,7 +18,7 @@ func TestADividedReplyIsRefusedOnlyIfItsCopiesExceedTheMachine(t *testing.T) {
 	for bytes, refused := range map[int64]bool{24 << 20: false, 30 << 20: true} {
 		d := division{bytes: bytes}
 		d.collect(&r)
-		assert.Equal(t, refused, d.fault != "", bytes)
+		assert.Equal(t, refused, d.errText != "", bytes)
 	}
 }
 
@@ -45,7 +45,7 @@ func TestADividedTransactionThatWritesKeepsAllItsReplies(t *testing.T) {
 	d := c.division
 	d.bytes = longReplies << 20
 	d.collect(r)
-	require.Empty(t, d.fault)
+	require.Empty(t, d.errText)
 	for i := range d.txn.commands {
 		d.txn.commands[i].reply = longBulk()
 	}

@@ -32,7 +32,7 @@ func (s *Session) dividesForSlot(to *Routes, cmd *cache.Command, args [][]byte, 
 }
 
 // newSlotFlush returns the plan for CLUSTER FLUSHSLOT slot [ASYNC|SYNC], or an error reply.
-func newSlotFlush(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
+func newSlotFlush(layout *cache.Layout, args [][]byte) (_ scatterPlan, errText string) {
 	slot, ok := cache.ParseSlot(args[2])
 	switch {
 	case len(args) > 4:
@@ -68,7 +68,7 @@ func (f *slotFlush) join(to *resp.Reply) { to.OK() }
 //
 // The tag hashes to a slot of the shard in which the scan continues. The position is a shardscan cursor (see
 // cache.Parts).
-type slotScanning struct {
+type slotScanPlan struct {
 	layout  *cache.Layout
 	only    int      // value of the SLOT option, or noSlot
 	options [][]byte // all options except SLOT
@@ -81,10 +81,10 @@ type slotScanning struct {
 
 // newSlotScanPlan returns the plan for CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot], or an
 // error reply.
-func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
-	s := &slotScanning{layout: layout, only: noSlot}
-	if fault = s.parseOptions(args[2:]); fault != "" {
-		return nil, fault
+func newSlotScanPlan(layout *cache.Layout, args [][]byte) (_ scatterPlan, errText string) {
+	s := &slotScanPlan{layout: layout, only: noSlot}
+	if errText = s.parseOptions(args[2:]); errText != "" {
+		return nil, errText
 	}
 	if string(args[1]) == "0" {
 		s.slot = max(0, s.only)
@@ -102,7 +102,7 @@ func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault strin
 	return s, ""
 }
 
-func (s *slotScanning) parseOptions(args [][]byte) (fault string) {
+func (s *slotScanPlan) parseOptions(args [][]byte) (errText string) {
 	for ; len(args) >= 2; args = args[2:] {
 		switch {
 		case cache.Is(args[0], "slot") && s.only != noSlot:
@@ -131,7 +131,7 @@ func (s *slotScanning) parseOptions(args [][]byte) (fault string) {
 	return ""
 }
 
-func (s *slotScanning) next() ([][]byte, string) {
+func (s *slotScanPlan) next() ([][]byte, string) {
 	shard := number(s.layout.Shard(max(0, s.slot)))
 	switch {
 	case !s.runs:
@@ -142,7 +142,7 @@ func (s *slotScanning) next() ([][]byte, string) {
 	return append([][]byte{[]byte("shardscan"), shard, s.position}, s.options...), ""
 }
 
-func (s *slotScanning) add(reply resp.Value) {
+func (s *slotScanPlan) add(reply resp.Value) {
 	s.position, s.keys, s.runs = reply.List[0].Text, reply.List[1].List, false
 	switch shard := s.layout.ShardOfCursor(s.position); {
 	case string(s.position) == "0", s.only != noSlot && shard != s.layout.Shard(s.only):
@@ -152,7 +152,7 @@ func (s *slotScanning) add(reply resp.Value) {
 	}
 }
 
-func (s *slotScanning) join(to *resp.Reply) {
+func (s *slotScanPlan) join(to *resp.Reply) {
 	to.Array(2)
 	if s.slot == noSlot {
 		to.BulkString("0")

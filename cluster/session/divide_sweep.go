@@ -26,8 +26,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	if !s.anchors(to) && !queuedBeforeSplit && !outside {
 		return nil, nil
 	}
-	p, fault := s.scriptOf(cmd, args)
-	if fault != "" {
+	p, errText := s.scriptOf(cmd, args)
+	if errText != "" {
 		return nil, nil
 	}
 	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
@@ -83,15 +83,15 @@ func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *
 	}
 	d := &division{cmd: cmd, args: cloneArgs(args), forwards: true, silent: s.mute.next()}
 	d.serial = !r.supplied()
-	perShard := &sweeping{division: d, sweep: call.Plan.Sweep, routes: r.routes, all: s.sweepsAll(),
+	perShard := &perShardSweep{division: d, sweep: call.Plan.Sweep, routes: r.routes, all: s.sweepsAll(),
 		seesAll: !s.expectsMoreKeys(r.routes, script.Pure)}
-	d.joiner = perShard
+	d.scatterPlan = perShard
 	if call.Plan.Scans {
 		call.Seed = seed
-		d.joiner = s.newSingleSweeping(r, *call, perShard)
+		d.scatterPlan = s.newSingleSweepPlan(r, *call, perShard)
 	}
 	if call.Script.NeedsMemory() && call.Plan.Scans && s.shared.full() {
-		d.fault = cache.ErrMemory
+		d.errText = cache.ErrMemory
 	}
 	s.division = d
 	s.nextPart()
@@ -99,7 +99,7 @@ func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *
 }
 
 // perShardSweep is the plan for a sweep whose script runs once in each shard.
-type sweeping struct {
+type perShardSweep struct {
 	division *division
 	sweep    *script.Sweep
 	routes   *Routes // routes at the start, which select the slots to cover unless all is set
@@ -108,15 +108,15 @@ type sweeping struct {
 
 	// pinned, if not nil, is the plan that made a trial run of the script for each shard. It takes over again after a
 	// split.
-	pinned *singleSweeping
+	pinned *singleSweepPlan
 
 	slot      int         // first slot not yet visited
 	undivided *resp.Value // the reply, if the script turned out not to be a sweep
 }
 
-func (w *sweeping) covers(shard int) bool { return w.all || w.routes.Flushes(shard) }
+func (w *perShardSweep) covers(shard int) bool { return w.all || w.routes.Flushes(shard) }
 
-func (w *sweeping) next() ([][]byte, string) {
+func (w *perShardSweep) next() ([][]byte, string) {
 	for l := w.routes.Layout; w.slot < slots; w.slot = l.EndSlot(l.Shard(w.slot)) {
 		if w.covers(l.Shard(w.slot)) {
 			tag := l.TagFor(w.slot)
@@ -132,24 +132,24 @@ func (w *sweeping) next() ([][]byte, string) {
 	return nil, ""
 }
 
-func (w *sweeping) add(reply resp.Value) {
+func (w *perShardSweep) add(reply resp.Value) {
 	if w.slot == slots {
 		w.undivided = &reply
 		return
 	}
 	if w.pinned != nil && w.pinned.sweep.Replans(w.slot, reply) {
-		w.division.joiner = w.pinned
+		w.division.scatterPlan = w.pinned
 		return
 	}
 	end, ok := w.sweep.Add(reply)
 	if !ok {
-		w.division.fault = errSweepLevel
+		w.division.errText = errSweepLevel
 	}
 	w.slot = end
 	w.division.changed = w.sweep.Wrote()
 }
 
-func (w *sweeping) join(to *resp.Reply) {
+func (w *perShardSweep) join(to *resp.Reply) {
 	if w.undivided != nil {
 		to.Value(*w.undivided)
 		return

@@ -27,17 +27,17 @@ func (unbookedSweeps) TakeTurn(int64) bool                     { return true }
 func (unbookedSweeps) Release(int64)                           {}
 
 // singleSweepPlan is the plan for a sweep whose script runs only once.
-type singleSweeping struct {
+type singleSweepPlan struct {
 	session  *Session
 	call     script.SweepCall
 	sweep    *script.SingleSweep // nil while waiting for a turn
-	perShard *sweeping           // takes over if the sweep falls back to running per shard
+	perShard *perShardSweep      // takes over if the sweep falls back to running per shard
 	bounds   *resp.Bounds        // limits on the client's replies; may be nil
 	failed   bool                // a part returned an error
 }
 
 // newSingleSweepPlan returns the plan that runs the script once, with perShard as its fallback.
-func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *sweeping) *singleSweeping {
+func (s *Session) newSingleSweepPlan(r *Round, call script.SweepCall, perShard *perShardSweep) *singleSweepPlan {
 	d := perShard.division
 	for l, slot := r.routes.Layout, 0; slot < slots; slot = l.EndSlot(l.Shard(slot)) {
 		if perShard.covers(l.Shard(slot)) {
@@ -51,7 +51,7 @@ func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *s
 	call.Conditions.Origins = s.shared.scriptSettings.Load().Origins
 	call.Conditions.OneDatabase = s.shared.OneDatabase(r.routes)
 	s.setClientConditions(&call.Conditions, call.Script, d.args)
-	return &singleSweeping{
+	return &singleSweepPlan{
 		session:  s,
 		sweep:    s.shared.Scripts.NewSweep(call),
 		perShard: perShard,
@@ -61,11 +61,11 @@ func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *s
 }
 
 // singleSweepPlan returns the division's plan if it has that type, or nil. d may be nil.
-func (d *division) singleSweeping() *singleSweeping {
+func (d *division) singleSweepPlan() *singleSweepPlan {
 	if d == nil {
 		return nil
 	}
-	w, _ := d.joiner.(*singleSweeping)
+	w, _ := d.scatterPlan.(*singleSweepPlan)
 	return w
 }
 
@@ -75,14 +75,14 @@ func (s *Session) Sweeping() bool {
 	if s.division == nil {
 		return false
 	}
-	perShard, ok := s.division.joiner.(*sweeping)
-	return ok && perShard.pinned != nil || s.division.singleSweeping() != nil
+	perShard, ok := s.division.scatterPlan.(*perShardSweep)
+	return ok && perShard.pinned != nil || s.division.singleSweepPlan() != nil
 }
 
 // AwaitsSweepTurn reports whether the postponed command (see Postponed) is a sweep that is waiting for a turn. See
 // SweepMemory.
 func (s *Session) AwaitsSweepTurn() bool {
-	w := s.division.singleSweeping()
+	w := s.division.singleSweepPlan()
 	return w != nil && w.sweep == nil && s.pause.mode != Asleep
 }
 
@@ -96,7 +96,7 @@ func (s *Session) postponesSweep() bool {
 		s.pause.met = true
 		return true
 	}
-	w := s.division.singleSweeping()
+	w := s.division.singleSweepPlan()
 	w.call.Micros = s.micros
 	w.sweep = s.shared.Scripts.NewSweep(w.call)
 	s.nextPart()
@@ -112,7 +112,7 @@ func (s *Session) releaseSweep() {
 }
 
 // advance lets the sweep plan its next parts within its memory limit.
-func (w *singleSweeping) advance() {
+func (w *singleSweepPlan) advance() {
 	s := w.session
 	s.division.booked = true
 	room, allowance := s.shared.Sweeps.Book(s.id, w.sweep.Held())
@@ -124,7 +124,7 @@ func (w *singleSweeping) advance() {
 	s.shared.Sweeps.Book(s.id, w.sweep.Held())
 }
 
-func (w *singleSweeping) next() ([][]byte, string) {
+func (w *singleSweepPlan) next() ([][]byte, string) {
 	d, outcome := w.perShard.division, &w.sweep.Outcome
 	d.bytes = 0 // the sweep does its own memory accounting
 	if !w.failed {
@@ -144,19 +144,19 @@ func (w *singleSweeping) next() ([][]byte, string) {
 		w.session.releaseSweep()
 	}
 	if outcome.PerShard {
-		d.joiner = w.perShard
+		d.scatterPlan = w.perShard
 		return d.next()
 	}
-	d.fault = outcome.Fault
+	d.errText = outcome.Fault
 	w.session.noteScriptDenials(outcome.Denials, w.call.Conditions.User)
 	return nil, ""
 }
 
-func (w *singleSweeping) beside(i int) [][]byte { return w.sweep.Part(i) }
+func (w *singleSweepPlan) partAt(i int) [][]byte { return w.sweep.Part(i) }
 
 // add also receives error replies, because an error may be the script's own reply, and later parts of the wave may have
 // written.
-func (w *singleSweeping) add(reply resp.Value) {
+func (w *singleSweepPlan) add(reply resp.Value) {
 	if reply.Err() == errSplit && w.sweep.Privileged() {
 		w.sweep.Skip()
 	} else if !w.sweep.Add(reply) {
@@ -165,4 +165,4 @@ func (w *singleSweeping) add(reply resp.Value) {
 	w.perShard.division.changed = w.sweep.Outcome.Wrote
 }
 
-func (w *singleSweeping) join(to *resp.Reply) { to.Value(w.sweep.Outcome.Reply) }
+func (w *singleSweepPlan) join(to *resp.Reply) { to.Value(w.sweep.Outcome.Reply) }

@@ -91,10 +91,10 @@ type txnCommand struct {
 	separated bool // each key goes to its own shard; otherwise the first key routes the whole command
 	refused   bool // the user no longer has permission to run the command
 
-	reply  []byte   // the last successful reply
-	fault  string   // the first error
-	sum    int64    // sum of the integer replies
-	values [][]byte // the values, for a separated MGET
+	reply   []byte   // the last successful reply
+	errText string   // the first error
+	sum     int64    // sum of the integer replies
+	values  [][]byte // the values, for a separated MGET
 }
 
 // txnKey is a key of a dividedTxn.
@@ -118,8 +118,8 @@ func (s *Session) divideTxn(r *Round, args [][]byte) bool {
 	var all []txnKey
 	for i, q := range s.multi.queue {
 		c := &t.commands[i]
-		c.queued, c.fault = q, s.recheck(s.db, q.cmd, q.args, true)
-		c.refused, c.separated = c.fault != "", spansSlots(s.shared.Layout, q.cmd, q.args)
+		c.queued, c.errText = q, s.recheck(s.db, q.cmd, q.args, true)
+		c.refused, c.separated = c.errText != "", spansSlots(s.shared.Layout, q.cmd, q.args)
 		if c.refused {
 			continue
 		}
@@ -147,10 +147,10 @@ func (t *dividedTxn) next() [][]byte {
 	if *t.layout != t.planned {
 		t.parts, t.planned = partition(t.layout, slices.Concat(t.parts...), txnKey.name), *t.layout
 	}
-	return t.beside(0)
+	return t.partAt(0)
 }
 
-func (t *dividedTxn) beside(i int) [][]byte {
+func (t *dividedTxn) partAt(i int) [][]byte {
 	if i >= len(t.parts) {
 		return nil
 	}
@@ -184,7 +184,7 @@ func firstCommand(keys []txnKey) (c *txnCommand, places []int) {
 // endTxnParts processes the replies to the next n parts of a transaction.
 func (d *division) endTxnParts(n int) {
 	t, replies := d.txn, d.reply
-	if d.fault != "" { // collect dropped some of the bytes
+	if d.errText != "" { // collect dropped some of the bytes
 		replies = nil
 	}
 	ended := t.parts[:n]
@@ -192,22 +192,22 @@ func (d *division) endTxnParts(n int) {
 	for _, keys := range ended {
 		var scanner resp.Scanner
 		length, complete, _ := scanner.Scan(replies)
-		fault := errOutcomeUnknown
+		errText := errOutcomeUnknown
 		if complete {
-			fault = errorIn(replies[:length])
+			errText = errorIn(replies[:length])
 		}
-		switch fault {
+		switch errText {
 		case "":
 			addTxnReplies(keys, replies[:length])
 		case errSplit:
 			t.parts = append(t.parts, keys)
 		default:
-			d.fault = cmp.Or(d.fault, fault)
+			d.errText = cmp.Or(d.errText, errText)
 		}
 		if complete {
 			replies = replies[length:]
 		}
-		mayHaveRun := fault == "" || strings.HasPrefix(fault, "UNKNOWN ")
+		mayHaveRun := errText == "" || strings.HasPrefix(errText, "UNKNOWN ")
 		d.changed = d.changed || mayHaveRun && slices.ContainsFunc(keys, txnKey.writes)
 	}
 }
@@ -233,8 +233,8 @@ func addTxnReplies(keys []txnKey, array []byte) {
 
 // add records the reply for the command's keys at the indexes in places.
 func (c *txnCommand) add(places []int, reply []byte) {
-	if fault := errorIn(reply); fault != "" {
-		c.fault = cmp.Or(c.fault, fault)
+	if errText := errorIn(reply); errText != "" {
+		c.errText = cmp.Or(c.errText, errText)
 		return
 	}
 	c.reply = reply
@@ -253,10 +253,10 @@ func (c *txnCommand) add(places []int, reply []byte) {
 // join appends the command's merged reply.
 func (c *txnCommand) join(to *resp.Reply) {
 	switch {
-	case c.fault != "" && c.reply != nil && c.cmd.Flags&cache.Write != 0:
-		to.Error(partlyDone(c.fault))
-	case c.fault != "":
-		to.Error(c.fault)
+	case c.errText != "" && c.reply != nil && c.cmd.Flags&cache.Write != 0:
+		to.Error(partlyDone(c.errText))
+	case c.errText != "":
+		to.Error(c.errText)
 	case c.values != nil:
 		to.Array(len(c.values))
 		for _, value := range c.values {
@@ -280,11 +280,11 @@ func (s *Session) concludeTxn(r *Round) {
 		return c
 	}
 	r.mine.Vital = d.vital
-	if d.fault != "" && d.changed {
-		d.fault = errPartlyRun + strings.TrimPrefix(strings.TrimPrefix(d.fault, "UNKNOWN "), errDiscarded)
+	if d.errText != "" && d.changed {
+		d.errText = errPartlyRun + strings.TrimPrefix(strings.TrimPrefix(d.errText, "UNKNOWN "), errDiscarded)
 	}
-	if d.fault != "" {
-		answer(d.cmd, d.args, func(to *resp.Reply) { to.Error(d.fault) })
+	if d.errText != "" {
+		answer(d.cmd, d.args, func(to *resp.Reply) { to.Error(d.errText) })
 	} else {
 		r.exec = exec{on: true, header: len(r.calls)}
 		r.heldKeys = maxHoldKeys // keep other commands out of the round

@@ -61,21 +61,21 @@ func (r *Round) FinishFlush() {
 	if r.emitted > 0 {
 		return
 	}
-	fault, changed := "", false
+	errText, changed := "", false
 	for i := 1; i < len(r.calls); i++ {
 		reply, _, _ := resp.Decode(r.batches[r.calls[i].by].Reply.AppendTo(nil))
 		if reply.Kind == resp.KindError {
-			fault = partFault(reply.Text)
+			errText = partError(reply.Text)
 		}
-		changed = changed || reply.Kind != resp.KindError || strings.HasPrefix(fault, "UNKNOWN")
+		changed = changed || reply.Kind != resp.KindError || strings.HasPrefix(errText, "UNKNOWN")
 	}
 	switch {
-	case fault == "":
+	case errText == "":
 		r.mine.OK()
 	case changed:
-		r.mine.Error(partlyDone(fault))
+		r.mine.Error(partlyDone(errText))
 	default:
-		r.mine.Error(fault)
+		r.mine.Error(errText)
 	}
 	r.FinishNode()
 }

@@ -307,9 +307,9 @@ const (
 // The sender retries all later commands for the shard according to its own layout. So if the sender is unaware of a
 // split, none of them may run, because one child shard could reject a command while the other runs the next.
 type chain struct {
-	left   int   // commands not yet parsed, or -1 if the last command was outside the chain
-	broken []int // shards for which a command was rejected
-	born   []int // the leg's shards that the sender knows were created by splits
+	left     int   // commands not yet parsed, or -1 if the last command was outside the chain
+	broken   []int // shards for which a command was rejected
+	children []int // the leg's shards that the sender knows were created by splits
 
 	past    []byte // argument of the last pastWord, which is also sent outside chains
 	newPast bool   // see TakeNewPast
@@ -351,10 +351,10 @@ func (s *Session) beginsChain(args [][]byte) bool {
 	}
 	n, _ := cache.ParseInt(args[1])
 	s.chain.left, s.chain.broken = int(n), s.chain.broken[:0]
-	s.chain.born = s.chain.born[:0]
+	s.chain.children = s.chain.children[:0]
 	for _, arg := range args[2:] {
 		shard, _ := cache.ParseInt(arg)
-		s.chain.born = append(s.chain.born, int(shard))
+		s.chain.children = append(s.chain.children, int(shard))
 	}
 	return true
 }
@@ -376,7 +376,7 @@ func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte)
 	switch {
 	case slices.ContainsFunc(s.chain.broken, func(broken int) bool { return covers(l, broken, l.FirstSlot(shard)) }):
 		return errChainBroken, false
-	case shard >= l.Shards && !slices.Contains(s.chain.born, shard):
+	case shard >= l.Shards && !slices.Contains(s.chain.children, shard):
 		text, waits = errSplit, false
 	}
 	return s.breakChainOf(shard, text), waits

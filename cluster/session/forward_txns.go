@@ -47,16 +47,16 @@ func (r *Round) forwardsTxns() bool { return r.txns.on && len(r.legs.all) > 0 }
 // answerTxn records the reply to call i, which is part of a transaction. reply is nil if Spill has already streamed it
 // to the client.
 func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
-	r, fault := l.round, ""
+	r, errText := l.round, ""
 	if reply != nil {
-		fault = errorIn(reply)
+		errText = errorIn(reply)
 	}
-	if strings.HasPrefix(fault, errChainBroken) { // a prefix, because XREAD appends its IDs
+	if strings.HasPrefix(errText, errChainBroken) { // a prefix, because XREAD appends its IDs
 		r.leaveLeg(r.calls[i].by)
 		return
 	}
 	if r.precedesExec(i) {
-		l.refusal = cmp.Or(l.refusal, fault)
+		l.refusal = cmp.Or(l.refusal, errText)
 		return
 	}
 	b, first := &r.batches[r.calls[i].by], i
@@ -64,13 +64,13 @@ func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
 		first--
 	}
 	calls := r.calls[first : i+1]
-	if fault == "" {
+	if errText == "" {
 		takeExecReply(b, calls, reply)
 	} else {
 		if l.refusal != "" { // the client already got QUEUED, so only EXEC can report the reason
-			fault = discarded(l.refusal)
+			errText = discarded(l.refusal)
 		}
-		r.failTxn(calls, r.calls[i].Cmd, fault)
+		r.failTxn(calls, r.calls[i].Cmd, errText)
 	}
 	b.First, b.Spent, l.refusal = nil, spent, ""
 }

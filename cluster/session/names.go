@@ -39,12 +39,12 @@ var omitted = func() map[string]string {
 }()
 
 // maxOmittedWord exceeds the length of every word in omitted, so longer arguments can be truncated before the lookup.
-const longestOmitted = 32
+const maxOmittedWord = 32
 
 // omission returns the error for a deliberately unsupported command, or "". The error starts like any unknown-command
 // error, because libraries look for that prefix.
 func omission(args [][]byte) string {
-	word := func(i int) string { return strings.ToLower(string(args[i][:min(len(args[i]), longestOmitted)])) }
+	word := func(i int) string { return strings.ToLower(string(args[i][:min(len(args[i]), maxOmittedWord)])) }
 	if reason := omitted[word(0)]; reason != "" {
 		return "ERR unknown command '" + string(args[0]) + "': " + reason
 	}

@@ -48,9 +48,9 @@ type plannedRead struct {
 }
 
 type readShard struct {
-	number   int
-	question [][]byte // command for the second wave; nil if the shard returned no stamp
-	readers  []int    // for each key in validation, the index of its read
+	number     int
+	validation [][]byte // command for the second wave; nil if the shard returned no stamp
+	readers    []int    // for each key in validation, the index of its read
 }
 
 // readsInParallel reports whether a command may be part of a parallelRead. cmd may be nil.
@@ -104,7 +104,7 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 	for _, read := range g.reads {
 		g.parts = append(g.parts, read.args)
 	}
-	s.division, s.held = &division{parallel: g, forwards: true}, g.beside(0)
+	s.division, s.held = &division{parallel: g, forwards: true}, g.partAt(0)
 	return true
 }
 
@@ -127,7 +127,7 @@ func (s *Session) Glancing() bool { return s.division != nil && s.division.paral
 // round.
 func (s *Session) emitParallelRead(r *Round, more bool) bool {
 	d, g := s.division, s.division.parallel
-	if more && d.fault == "" && d.bytes <= maxParallelBytes {
+	if more && d.errText == "" && d.bytes <= maxParallelBytes {
 		return true
 	}
 	for range r.calls {
@@ -137,19 +137,19 @@ func (s *Session) emitParallelRead(r *Round, more bool) bool {
 			g.giveUpWave()
 			break
 		}
-		g.take(d.reply[:n:n])
+		g.addReply(d.reply[:n:n])
 		d.reply = d.reply[n:]
 	}
 	if d.bytes > maxParallelBytes {
 		g.giveUpWave()
 	}
-	d.reply, d.fault = nil, ""
+	d.reply, d.errText = nil, ""
 	if g.done == len(g.parts) && !g.second {
-		g.ask()
+		g.planValidation()
 		d.bytes = 0
 	}
 	if g.done < len(g.parts) {
-		s.held = g.beside(0)
+		s.held = g.partAt(0)
 		return false
 	}
 	for i, read := range g.reads {
@@ -160,12 +160,12 @@ func (s *Session) emitParallelRead(r *Round, more bool) bool {
 }
 
 // addReply processes the reply to the next part.
-func (g *parallelRead) take(reply []byte) {
+func (g *parallelRead) addReply(reply []byte) {
 	i := g.done
 	g.done++
 	if read := i - len(g.shards); read >= 0 {
 		if reply[0] == '-' && !bytes.HasPrefix(reply, []byte("-WRONGTYPE")) {
-			g.keep(read)
+			g.truncate(read)
 		} else if read < len(g.reads) {
 			g.reads[read].reply = reply
 		}
@@ -174,47 +174,47 @@ func (g *parallelRead) take(reply []byte) {
 	value, _, _ := resp.Decode(reply)
 	switch sh := &g.shards[i]; {
 	case g.second && int(value.Int) < len(sh.readers): // an error counts as 0
-		g.keep(sh.readers[value.Int])
+		g.truncate(sh.readers[value.Int])
 	case !g.second && value.Kind != resp.KindError:
-		sh.question = [][]byte{[]byte("shardsame"), number(sh.number)}
+		sh.validation = [][]byte{[]byte("shardsame"), number(sh.number)}
 		for _, word := range value.List {
-			sh.question = append(sh.question, word.Text)
+			sh.validation = append(sh.validation, word.Text)
 		}
 	}
 }
 
 // truncate discards all but the first n reads.
-func (g *parallelRead) keep(n int) { g.reads = g.reads[:min(n, len(g.reads))] }
+func (g *parallelRead) truncate(n int) { g.reads = g.reads[:min(n, len(g.reads))] }
 
 // giveUpWave ends a wave whose remaining replies will never arrive.
 func (g *parallelRead) giveUpWave() {
 	if g.done < len(g.parts) {
-		g.keep(max(0, g.done-len(g.shards)))
+		g.truncate(max(0, g.done-len(g.shards)))
 		g.done = len(g.parts)
 	}
 }
 
 // planValidation plans the second wave.
-func (g *parallelRead) ask() {
+func (g *parallelRead) planValidation() {
 	for i, read := range g.reads {
 		sh := &g.shards[read.shard]
-		if sh.question == nil {
-			g.keep(i)
+		if sh.validation == nil {
+			g.truncate(i)
 			break
 		}
 		keys, _ := read.cmd.CountKeys(read.args)
 		for k := range keys {
-			sh.question, sh.readers = append(sh.question, read.args[read.cmd.KeyAt(read.args, k)]), append(sh.readers, i)
+			sh.validation, sh.readers = append(sh.validation, read.args[read.cmd.KeyAt(read.args, k)]), append(sh.readers, i)
 		}
 	}
 	g.shards = slices.DeleteFunc(g.shards, func(sh readShard) bool { return sh.readers == nil })
 	g.parts, g.done, g.second = nil, 0, true
 	for _, sh := range g.shards {
-		g.parts = append(g.parts, sh.question)
+		g.parts = append(g.parts, sh.validation)
 	}
 }
 
-func (g *parallelRead) beside(i int) [][]byte {
+func (g *parallelRead) partAt(i int) [][]byte {
 	if g.done+i == len(g.parts) {
 		return nil
 	}

@@ -36,7 +36,7 @@ func (s *Session) RecheckMessage(c *cache.Call) (text string) {
 
 // AnswerMessages replaces FinishNode for a round with Messages. It calls reply for each message, in order.
 func (r *Round) AnswerMessages(reply func(i int)) {
-	fault := r.mine.AppendTo(nil)
+	errReply := r.mine.AppendTo(nil)
 	r.mine.Truncate(r.calls[0].From)
 	for i := range r.calls {
 		c := &r.calls[i]
@@ -44,7 +44,7 @@ func (r *Round) AnswerMessages(reply func(i int)) {
 		if i < r.messages {
 			reply(i)
 		} else {
-			r.mine.Raw(fault)
+			r.mine.Raw(errReply)
 		}
 		c.To = r.mine.Mark()
 	}

@@ -54,7 +54,7 @@ func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditio
 
 // setClientConditions sets the conditions that depend on the client.
 func (s *Session) setClientConditions(c *script.Conditions, p *script.Script, args [][]byte) {
-	if w := s.division.singleSweeping(); w != nil && w.sweep.Privileged() {
+	if w := s.division.singleSweepPlan(); w != nil && w.sweep.Privileged() {
 		return
 	}
 	if names := s.shared.Names; names != nil && s.user != nil {
@@ -222,8 +222,8 @@ func (s *Session) flagsOf(cmd *cache.Command, args [][]byte) cache.Flags {
 		return cmd.Flags
 	}
 	args, _ = s.unsealed(args)
-	p, fault := s.scriptOf(cmd, args)
-	if fault != "" {
+	p, errText := s.scriptOf(cmd, args)
+	if errText != "" {
 		return cmd.Flags
 	}
 	return p.Flags(cmd)
@@ -239,7 +239,7 @@ func mayWrite(cmd *cache.Command, flags cache.Flags) bool {
 type briefing struct {
 	sections []string            // INFO sections
 	channels script.ChannelQuery // pub/sub channels across all nodes
-	far      bool                // the script will run on another node, which briefs it; see Recall
+	remote   bool                // the script will run on another node, which briefs it; see Recall
 }
 
 func (b briefing) needed() bool { return b.sections != nil || !b.channels.Empty() }
@@ -249,7 +249,7 @@ func (s *Session) briefingFor(r *Round, needs script.Needs) briefing {
 	if r.routes != nil && r.routes.Level < level.Briefings {
 		return briefing{}
 	}
-	b := briefing{sections: needs.Sections, far: r.legs.admitting}
+	b := briefing{sections: needs.Sections, remote: r.legs.admitting}
 	if r.routes != nil && len(r.routes.Peers) > 0 && s.shared.LooksStandalone() {
 		b.channels = needs.Channels
 	}
@@ -260,7 +260,7 @@ func (s *Session) briefingFor(r *Round, needs script.Needs) briefing {
 // all nodes. If they need anything, call Brief before the round starts.
 func (r *Round) Briefing() (sections []string, channels bool) {
 	for _, in := range r.invocations[:r.invoked] {
-		if !in.briefing.far {
+		if !in.briefing.remote {
 			sections = append(sections, in.briefing.sections...)
 			channels = channels || !in.briefing.channels.Empty()
 		}
@@ -271,7 +271,7 @@ func (r *Round) Briefing() (sections []string, channels bool) {
 // BriefingChannels returns the channels that Briefing asks for.
 func (r *Round) BriefingChannels() (q script.ChannelQuery) {
 	for _, in := range r.invocations[:r.invoked] {
-		if !in.briefing.far {
+		if !in.briefing.remote {
 			q.Add(in.briefing.channels)
 		}
 	}
@@ -282,14 +282,14 @@ func (r *Round) BriefingChannels() (q script.ChannelQuery) {
 // locally that left its leg because this node became the leader.
 func (r *Round) Recall() {
 	for _, in := range r.invocations[:r.invoked] {
-		in.briefing.far = false
+		in.briefing.remote = false
 	}
 }
 
 // Brief gives the round's scripts the information that Briefing asked for.
 func (r *Round) Brief(info script.InfoSections, channels script.ChannelList) {
 	for _, in := range r.invocations[:r.invoked] {
-		if in.briefing.far {
+		if in.briefing.remote {
 			continue
 		}
 		if in.briefing.sections != nil {

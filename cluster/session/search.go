@@ -108,22 +108,22 @@ func argsOf(words ...string) (args [][]byte) {
 
 // indexFlushPlan drops all indexes and then runs a flush. Dropping them first saves the shards from updating them, and
 // keeps them out of the RDB file that the flush writes.
-type flushing struct {
-	joiner   // the plan for the flush itself
-	division *division
-	dropped  bool
+type indexFlushPlan struct {
+	scatterPlan // the plan for the flush itself
+	division    *division
+	dropped     bool
 }
 
-func (f *flushing) next() ([][]byte, string) {
+func (f *indexFlushPlan) next() ([][]byte, string) {
 	if !f.dropped {
 		return argsOf("ft._part", "flush"), ""
 	}
-	return f.joiner.next()
+	return f.scatterPlan.next()
 }
 
-func (f *flushing) add(reply resp.Value) {
+func (f *indexFlushPlan) add(reply resp.Value) {
 	if f.dropped {
-		f.joiner.add(reply)
+		f.scatterPlan.add(reply)
 	} else {
 		f.division.changed = reply.Int > 0
 	}
@@ -142,7 +142,7 @@ func (u *undivided) join(to *resp.Reply)      { to.Value(u.result) }
 
 // dropIndexPlan deletes an index's keys and then drops the index. If it fails in between, the client can retry the
 // command.
-type emptying struct {
+type dropIndexPlan struct {
 	layout   *cache.Layout
 	division *division
 	name     []byte
@@ -155,7 +155,7 @@ type emptying struct {
 	left int64
 }
 
-func (e *emptying) next() ([][]byte, string) {
+func (e *dropIndexPlan) next() ([][]byte, string) {
 	switch e.asked = len(e.parts) == 0; {
 	case !e.asked:
 		if part := e.parts[0]; string(part[0]) == "unlink" { // its shard may have split
@@ -170,7 +170,7 @@ func (e *emptying) next() ([][]byte, string) {
 
 // add processes the reply to a part. The reply to FT._PART KEYS is the total number of keys, followed by some of the
 // keys.
-func (e *emptying) add(reply resp.Value) {
+func (e *dropIndexPlan) add(reply resp.Value) {
 	e.division.bytes = 0 // no reply is kept
 	if !e.asked {
 		e.parts = e.parts[1:]
@@ -181,7 +181,7 @@ func (e *emptying) add(reply resp.Value) {
 		e.left = 2*total + 1
 	}
 	if e.left -= int64(len(keys)); e.left <= 0 {
-		e.division.fault = errRefilled
+		e.division.errText = errRefilled
 		return
 	}
 	var names [][]byte
@@ -195,7 +195,7 @@ func (e *emptying) add(reply resp.Value) {
 }
 
 // unlinks returns the UNLINK parts that delete keys, grouped by shard.
-func (e *emptying) unlinks(keys [][]byte) (parts [][][]byte) {
+func (e *dropIndexPlan) unlinks(keys [][]byte) (parts [][][]byte) {
 	for _, all := range partition(e.layout, keys, func(key []byte) []byte { return key }) {
 		for some := range slices.Chunk(all, unlinkedKeys) {
 			parts = append(parts, append(argsOf("unlink"), some...))
@@ -204,4 +204,4 @@ func (e *emptying) unlinks(keys [][]byte) (parts [][][]byte) {
 	return parts
 }
 
-func (e *emptying) join(to *resp.Reply) { to.OK() }
+func (e *dropIndexPlan) join(to *resp.Reply) { to.OK() }

@@ -262,7 +262,7 @@ func TestRandomKeyChoosesAShardByItsNumberOfKeys(t *testing.T) {
 	to := w.route(Route{Led: true, Held: true})
 	tagged := 0
 	for chance := range 1000 {
-		j := newJoiner(w.layout, to, w.world.shared.Table.Lookup([]byte("randomkey")), nil, 0, chance)
+		j := newScatterPlan(w.layout, to, w.world.shared.Table.Lookup([]byte("randomkey")), nil, 0, chance)
 		for part, _ := j.next(); part != nil; part, _ = j.next() {
 			var out resp.Reply
 			w.space.Do(&cache.Call{Cmd: cache.Parts[slices.IndexFunc(cache.Parts, func(row *cache.Command) bool {
