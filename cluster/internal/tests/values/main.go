@@ -16,7 +16,7 @@ import (
 // kinds lists the kinds of values. If a source has more than limit values, an evenly spaced sample is taken.
 var kinds = []struct {
 	name, source string
-	most         int
+	limit        int
 	convert      func(path string) ([][]byte, error)
 }{
 	{"beacons", "navaids.csv", 12_000, eachRow(djangoModel)},
@@ -49,7 +49,7 @@ func convertAll(sources, target string) error {
 		if err != nil {
 			return fmt.Errorf("convert %s: %w; .docs/dev/benchmarks.md names its source", kind.source, err)
 		}
-		all[i] = sample(values, kind.most)
+		all[i] = sample(values, kind.limit)
 	}
 	if err := os.Mkdir(target, 0o777); err != nil {
 		return fmt.Errorf("%w; name a new folder for the values", err)
