@@ -76,7 +76,8 @@ func enterVolume(cfg *config.Config) error {
 
 // claim locks the working directory until release is called. As with Redis, servers without a write-ahead log may share
 // a directory, and the second one gets a warning. A log would hide the other server's RDB file at its next startup, so
-// in that case claim returns an error. If locking fails for any other reason, claim does nothing.
+// claim returns an error if this server has a log or is about to create one. If locking fails for any other reason,
+// claim does nothing.
 func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
 	if cfg.InMemory() { // nodes with storage memory may share a directory

@@ -109,7 +109,8 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		return listenError("cannot listen", err)
 	}
 	p.cfg.Port = listeners.Port()
-	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // after Listen, which a live Redis would block
+	// Enter the directory only after Listen has succeeded, because a Redis that still runs here would hold the port.
+	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil {
 		listeners.Close()
 		return err
 	}
