@@ -15,10 +15,10 @@ type Backups struct {
 	Took        time.Duration
 	Keys, Bytes int64
 
-	BeforeLoss string // the last backup before the number of keys halved, if it has
+	BeforeLoss string // if the number of keys has halved, the last backup before that
 	Rival      string // a backup from another server or cluster that uses the same location, if any
 	Fault      string // the error from this node's last attempt, or "" if it succeeded
-	Failures   int64  // since this node started
+	Failures   int64  // failed attempts since this node started
 
 	Restore Restore
 }
