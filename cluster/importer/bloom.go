@@ -29,6 +29,6 @@ func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	return args
 }
 
-// SetBloomDefaults sets the defaults for filters that the files create implicitly. They come from the configuration, as
-// they do when Redis loads the files.
+// SetBloomDefaults sets the defaults for filters that the append-only files create implicitly. They come from the
+// configuration, as they do when Redis loads the files.
 func (r *Replay) SetBloomDefaults(defaults cache.BloomDefaults) { r.space.SetBloomDefaults(defaults) }

@@ -13,7 +13,7 @@ import (
 const maxLosses = 1 << 20
 
 // Losses decides whether to skip or reject the values that this server cannot store, and reports each key once. A nil
-// *Losses rejects them. It is not safe for concurrent use.
+// *Losses never skips a key. It is not safe for concurrent use.
 type Losses struct {
 	Skip   bool            // the skip-unknown-types setting
 	Report func(*rdb.Loss) // nil if an earlier pass has already reported them

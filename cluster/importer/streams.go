@@ -19,7 +19,7 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 	for len(args) > 0 {
 		n := 1
 		switch arg := args[0]; {
-		case isAny(arg, "keepref", "nomkstream"): // the default and a condition, so drop them
+		case isAny(arg, "keepref", "nomkstream"): // KEEPREF is the default and NOMKSTREAM a condition: drop both
 		case isAny(arg, "delref", "acked"):
 			o.trim = append(o.trim, arg)
 		case len(args) > 1 && isAny(arg, "maxlen", "minid"):
