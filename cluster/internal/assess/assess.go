@@ -18,8 +18,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// schedule holds each step's deadline, relative to the start. At its deadline, a step ends with the results that it
-// has.
+// schedule holds each step's deadline, relative to the start. The steps are a survey of the keys' sizes, a search for
+// huge keys, and fetching the sampled values. At its deadline, a step ends with the results that it has.
 type schedule struct {
 	survey      time.Duration
 	wholeSurvey time.Duration // replaces survey if all keys can be seen by then
