@@ -53,14 +53,14 @@ const (
 	heldOutBytes = 16 << 10
 
 	// modelError allows for what no sample can show: a real server trains different dictionaries, and has some free
-	// cells.
+	// cells in its slabs.
 	modelError = 0.08
 	// fixedError is an absolute allowance in bytes, because the full data set may get a larger dictionary than the
 	// sample.
 	fixedError = 256 << 10
 	// partError is an extra allowance for containers that were only partly read.
 	partError = 0.05
-	// likeHuge is the minimum number of sampled huge keys for assuming that the missing ones resemble them.
+	// If the sample has at least likeHuge huge keys, the missing ones are assumed to resemble them.
 	likeHuge = 3
 )
 

@@ -47,7 +47,7 @@ type Survey struct {
 }
 
 const (
-	hugePart = 2000 // a key is huge from 1/hugePart of the source's memory
+	hugePart = 2000 // a key is huge if it uses at least 1/hugePart of the source's memory
 	minHuge  = 128 << 10
 
 	// maxReasons limits the size of Survey.unsupported. Keys with further reasons are counted together.
