@@ -18,8 +18,10 @@ const (
 	runCommands = 128             // maximum commands per request
 	runTime     = 5 * time.Second // timeout for all of them; a command that is still waiting is aborted
 	bodyBytes   = 1 << 20         // maximum size of a request body
-	answerBytes = 1 << 20         // total reply size per node and request; longer replies become a length
-	exactBelow  = int64(1) << 53  // JavaScript rounds larger numbers, so they are sent as strings
+	// answerBytes limits the total size of one node's replies to a request. For a reply that does not fit, only its
+	// length is returned.
+	answerBytes = 1 << 20
+	exactBelow  = int64(1) << 53 // JavaScript rounds larger numbers, so they are sent as strings
 )
 
 // api registers the operator routes. See the package comment.

@@ -33,7 +33,7 @@ func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text)
 }
 
-// scraper returns the user that admit would accept a request as, or nil. It does not create a client, because
+// scraper returns the request's user, or nil if admit would reject the request. It does not create a client, because
 // monitoring must work while clients are blocked, and must not count as a rejected connection.
 func (h *Handler) scraper(r *http.Request) *acl.User {
 	cfg, users := h.node.Config(), h.node.Users()
