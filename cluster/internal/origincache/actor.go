@@ -13,8 +13,8 @@ import (
 
 // originActor sits between the shard actors and one origin. The origin may be slow or down, and a database that has
 // just restarted would collapse under all the loads that piled up, so shard actors never call it directly. They send
-// their loads and stores to this actor, whose circuit breaker fails them immediately during an outage and ramps the
-// traffic back up while the origin recovers.
+// their loads (reads) and stores (write transactions) to this actor, whose circuit breaker fails them immediately
+// during an outage and ramps the traffic back up while the origin recovers.
 //
 // Mailbox bounds: the shard actors limit the number of loads, and each load has at most one message in the mailbox.
 // Each shard actor and each backlog has one store in flight. The breaker limits probes, and maxChecks limits health
@@ -54,7 +54,7 @@ type originActor struct {
 	example      atomic.Pointer[origin.Key] // the key of a cached value; non-nil if cachedUntil is set
 	warmed       atomic.Bool                // an ORIGIN FILL of all keys has been started
 	indexed      atomic.Bool                // a search index has needed one of the origin's keys
-	// times that keys may have left the cache, not counting evicted and stale keys
+	// gaps counts the times that keys may have left the cache other than by eviction or by becoming stale copies.
 	gaps    atomic.Int64
 	removed atomic.Bool  // see removal
 	warned  atomic.Int64 // when warnLateRefusal last logged, or 0 if never
@@ -220,7 +220,7 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	a.keyEnded(m.load.Key, m.err, now)
 }
 
-// ended reports the result of a load or store to the circuit breaker, and handles the start or end of an outage.
+// ended reports the result of a load, store or probe to the circuit breaker, and handles the start or end of an outage.
 func (a *originActor) ended(err error, now time.Duration) {
 	failed := origin.IsOutage(err)
 	if a.lastEnded, a.suspect = now, failed; failed {

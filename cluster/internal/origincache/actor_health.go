@@ -175,8 +175,8 @@ func (a *originActor) recovered(now time.Duration) {
 	a.down.Store(nil)
 }
 
-// noteFailing records that the origin appears to be down. From then on, its values become stale copies when they
-// expire.
+// noteFailing records that the origin appears to be down. From then on, its expired values are kept as stale copies, to
+// be served during the outage.
 func (a *originActor) noteFailing() { a.failingSince.CompareAndSwap(0, a.engine.now()) }
 
 // staleUntil returns the time until which expired values may be served, or 0 if they may not, as when the origin is

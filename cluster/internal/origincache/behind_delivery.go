@@ -15,8 +15,8 @@ import (
 )
 
 // delivery is the leader's state for a backlog, and is zero on all other nodes. If every replica sent the writes, the
-// origin would receive them several times and out of order. Only the leader sends them, one store at a time, and it
-// tells the other replicas through the log which writes have arrived.
+// origin would receive them several times and out of order. Only the leader sends them, one store (a transaction in the
+// origin) at a time, and it tells the other replicas through the log which writes have arrived.
 type delivery struct {
 	sender  *origin.Sender
 	to      *originActor
@@ -241,7 +241,7 @@ func (e *Engine) backlogOf(key []byte) *origin.Backlog {
 }
 
 // unsentBacklog returns the backlog that holds an unsent write of k, or nil. It prefers the backlog of the current
-// origin, but may return one whose origin is no longer configured. The caller holds the key's owner.
+// origin, but may return one whose origin is no longer configured. The caller holds the key's shard actor.
 func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
 	if !e.hasLog() {
 		return nil

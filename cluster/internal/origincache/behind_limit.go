@@ -61,7 +61,7 @@ func (l *Log) countUnsent() {
 const heldPeriod = 10 * time.Millisecond
 
 // fullOrigin returns an origin that the batch writes to and whose backlog is full, or nil. The caller holds the keys'
-// owners.
+// shard actors.
 func (e *Engine) fullOrigin(b *cache.Batch) *originActor {
 	if !e.behind || e.unsentBytes.Load() < e.minBacklog {
 		return nil // the common case
@@ -83,8 +83,8 @@ func (e *Engine) fullOrigin(b *cache.Batch) *originActor {
 }
 
 // HoldBack intercepts a client's request that the node is about to add to the pipeline, and reports whether it took it.
-// It takes a request that writes to a full backlog, or that must wait for a split or a cleanup. The Log later adds the
-// request to the pipeline itself, or refuses it.
+// It takes a request that writes to a full backlog, or that must wait for a shard split or for a new leader's cleanup.
+// The Log later adds the request to the pipeline itself, or refuses it.
 func (l *Log) HoldBack(r *commit.Request) bool {
 	if l.hook == nil || !senderOf(r).FromClient() {
 		return false

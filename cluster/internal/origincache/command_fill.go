@@ -291,7 +291,7 @@ type fillWaiter struct {
 	key   cache.Key
 }
 
-// Done implements origin.Waiter. The caller holds the owner of the key.
+// Done implements origin.Waiter. The caller holds the key's shard actor.
 func (w *fillWaiter) Done() {
 	switch errMsg, ended := w.shard.loader.table.Outcome(w.key.Bytes); {
 	case w.shard.space.Exists(0, &w.key, w.shard.engine.now()):

@@ -81,12 +81,13 @@ func ShortenSync(call *cache.Call, spent time.Duration) {
 }
 
 // syncWait waits until all changes that were committed to the origins before it started have been invalidated in the
-// cache. Notices are asynchronous, so the cache may still hold the old row after a commit. ORIGIN SYNC uses this wait
-// to let an application read its own writes to the database.
+// cache. An origin's change notices are asynchronous, so the cache may still hold the old row after a commit. ORIGIN
+// SYNC uses this wait to let an application read its own writes to the database.
 //
-// First, each origin passes a barrier. Then each shard actor confirms that it leads its shards, because a deposed
-// leader could not have deleted the keys, and waits for the deletions that it has postponed. Only leadership at the end
-// matters, because a new leader's cleanup covers any earlier notices.
+// First, each origin passes a barrier: a point by which the notices for all earlier changes have been handled. Then
+// each shard actor confirms that it leads its shards, because a deposed leader could not have deleted the keys, and
+// waits for the deletions that it has postponed. Only leadership at the end matters, because a new leader invalidates
+// the keys whose notices it may have missed (see cleanup).
 type syncWait struct {
 	engine  *Engine
 	origins []*originActor

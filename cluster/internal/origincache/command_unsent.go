@@ -168,7 +168,8 @@ func changeRefused(change string) func(*Engine, Caller, *cache.Call) {
 			return
 		}
 		reply, checks := c.Later(), "0"
-		if change == "retried" && e.server.Level() >= level.Terms { // a client's write may enter the log first
+		// Have the replicas check the retry again, because a client's write may enter the log before the record.
+		if change == "retried" && e.server.Level() >= level.Terms {
 			checks = "1"
 		}
 		l.logRecord(b, []cache.Key{e.layout.Key(u.Name)}, func(ran bool) {

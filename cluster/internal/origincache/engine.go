@@ -117,7 +117,7 @@ func (e *Engine) originOf(key []byte) *originActor {
 	return nil
 }
 
-// configOf returns the configuration of a key's origin, or nil. The caller holds the key's owner.
+// configOf returns the configuration of a key's origin, or nil. The caller holds the key's shard actor.
 func (e *Engine) configOf(k *cache.Key) *config.Origin {
 	id := e.loaderOf(k).table.Line(k.Bytes)
 	if id < 0 {

@@ -13,9 +13,9 @@ import (
 )
 
 // cleanup invalidates the followed keys that a log's previous leader may have failed to delete. Only a leader acts on
-// notices, so notices that arrive during a failover are lost, and the old values would stay until they expire. A new
-// leader therefore makes all of the log's followed keys stale, and clients wait until their key has been handled.
-// Package freshness explains how a planned handover keeps most keys.
+// an origin's change notices, so those that arrive during a failover are lost, and the old values would stay until they
+// expire. A new leader therefore makes all of the log's followed keys stale, and clients wait until their key has been
+// handled. Package freshness explains how a planned handover keeps most keys.
 //
 // A cleanup exists for as long as its commands are in flight in the log.
 type cleanup struct {
@@ -115,8 +115,8 @@ func (s *Shard) postponeUnsent(o *originActor, log int) {
 	}
 }
 
-// postponeAllUnsent calls postponeUnsent for each log that this node leads. An unsent write may set only some of a
-// row's columns, so it does not override all changes by others.
+// postponeAllUnsent calls postponeUnsent for each log that this node leads, if o is an SQL database with `write
+// behind`. An unsent write may set only some of a row's columns, so it does not override all changes by other programs.
 func (s *Shard) postponeAllUnsent(o *originActor) {
 	for _, log := range s.logNumbers() {
 		if o.cfg.Behind && o.cfg.Counts() && s.engine.server.Log(log).Leads() {
@@ -242,9 +242,9 @@ func (c cleanupState) done() bool { return c.cleaned != 0 && c.cleaned == c.term
 // NoteTerm records the newest entry's term. The node calls it before applying a run of entries to a shard.
 func (l *Log) NoteTerm(term uint64) { l.backlogs.cleanupState.term = term }
 
-// announceCleanups logs the records that let followers serve reads again. Every sweep calls it, so a lost record is
-// retried. It skips unused logs, which have no keys, because a record would prevent the node from joining another
-// cluster.
+// announceCleanups logs the records that let followers serve reads again. Shard.Sweep calls it periodically, so a lost
+// record is retried. It skips logs that have never been used: they have no keys, and a record would prevent the node
+// from joining another cluster.
 func (s *Shard) announceCleanups() {
 	e, f := s.engine, &s.loader.following
 	if !f.hasLag || !e.clustered || e.server.Level() < level.Cleanups {

@@ -11,10 +11,10 @@ import (
 	"duva/config"
 )
 
-// follower receives the notices of one origin with the follow option. Without notices, a row that another application
-// changes would stay outdated in the cache until its TTL expires. The follower passes each changed key to its shard
-// actor, which deletes it. Notices can be lost when the connection drops, so when they resume, everything that was
-// loaded earlier becomes a stale copy.
+// follower receives the change notifications (notices) of one origin with the follow option. Without notices, a row
+// that another application changes would stay outdated in the cache until its TTL expires. The follower passes each
+// changed key to its shard actor, which deletes it. Notices can be lost when the connection drops, so when they resume,
+// everything that was loaded earlier becomes a stale copy.
 //
 // It implements freshness.Follower and is called from the driver's goroutines.
 type follower struct{ *originActor }
@@ -52,8 +52,8 @@ type notice struct {
 	originID int // or allOrigins
 	keys     [][]byte
 	all      bool   // any key loaded from the origin may have changed
-	glob     []byte // if non-nil, restricts all to the keys that match
-	found    int    // result: the number of keys that all made stale
+	glob     []byte // with all, selects only the keys that match this pattern; may be nil
+	found    int    // with all, receives the number of keys that became stale
 	done     *actor.Join
 }
 

@@ -30,7 +30,7 @@ const (
 	roundKeys      = 16               // maximum checks in flight per origin; further ones wait
 	sampledKeys    = 256              // size of the sample that a round chooses from
 	verifyTimeout  = 5 * time.Second  // if a check's barrier takes longer, the check ends without a result
-	staleServedFor = 20 * time.Second // see origin.Table.Extend
+	staleServedFor = 20 * time.Second // how long origin.Table.Extend keeps a stale value in use
 	wrongShownFor  = 10 * time.Minute // how long the origin-differs finding is shown
 	expiresSoon    = 1000             // milliseconds; a row this close to expiry may be gone by the database's clock
 )

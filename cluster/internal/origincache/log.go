@@ -92,7 +92,7 @@ type Proposal struct {
 // Batch is a Proposal in flight. The node allocates it together with its own request: see LogPort.Submit.
 type Batch struct {
 	cache.Batch
-	Done actor.Join // completes when the commands have been applied or returned
+	Done actor.Join // completes when the log has applied or rejected the commands
 
 	calls []cache.Call
 }
@@ -119,7 +119,7 @@ func (e *Engine) keyCall(args [][]byte, now cache.Millis, client int64, marks ca
 }
 
 // logRecord submits a recordCommand to the log. change is its first argument, and keys are the keys whose cached copies
-// it may delete. ended is called on the log's actor once the command has been applied or returned.
+// it may delete. ended is called on the log's actor once the command has been applied or rejected.
 func (l *Log) logRecord(b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
 	l.submitRecord(l.newRecord(b, keys, change, args...), nil, ended)
 }

@@ -112,7 +112,8 @@ func (w *pendingWrites) has(k *cache.Key) bool {
 	return ok || w.emptied != nil
 }
 
-// loadMissing requests the keys that a call needs and that may not exist when the next entry is applied.
+// loadMissing requests the keys that a call needs and that may not exist when the next entry is applied. next is
+// cache.Unknown if the call can proceed, cache.Awaited if it must wait, and cache.Failed if it fails with errMsg.
 func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
 		return cache.Unknown, ""
@@ -142,8 +143,8 @@ func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absen
 	return next, errMsg
 }
 
-// writesThrough reports whether the call first writes to a write-through origin. If whole is true, it checks the entire
-// transaction that starts with first.
+// writesThrough reports whether a call writes to a write-through origin. If whole is true, it checks the entire
+// transaction that starts with that call.
 func (h *logHook) writesThrough(first *cache.Call, whole bool) bool {
 	for c := first; c != nil; c = c.Next {
 		if len(c.Keys) > 0 && c.Marks&cache.Loaded == 0 && c.Cmd.Flags&cache.Write != 0 {
@@ -163,8 +164,8 @@ func (h *logHook) writesThrough(first *cache.Call, whole bool) bool {
 	return false
 }
 
-// RefusesPop reports whether the log will refuse a blocking pop because it uses a write-through key other than its
-// first. If so, the client must not block waiting for a value.
+// RefusesPop reports whether the log will refuse a blocking pop because its first key does not belong to a
+// write-through Redis origin but another of its keys does. If so, the client must not block waiting for a value.
 func (l *Log) RefusesPop(c *cache.Call) bool {
 	return l.hook != nil && !l.engine.loaderOf(&c.Keys[0]).Entire(&c.Keys[0]) && l.hook.writesThrough(c, false)
 }
@@ -275,7 +276,8 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	} else if c == b.First {
 		next, errMsg = h.store(b, now, judge)
 		if next == cache.Awaited && c.Sent == nil && b.Waits >= cache.MaxWaits {
-			// The call has waited too many times, for a key that it deletes or for the next value.
+			// loader.send has delayed the call too many times, either to load a key that the call deletes or to let
+			// earlier changes finish.
 			h.Forget()
 			next, errMsg = cache.Failed, cache.Unloaded.Fault(c)
 		}
@@ -328,7 +330,7 @@ func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 			ld := h.engine.shards[o].loader
 			ld.Emptied()
 			ld.pending.emptied = h.open()
-			if c.Cmd.Handler == nil { // a script cannot flush write-behind keys
+			if c.Cmd.Handler == nil { // not a script, which cannot flush write-behind keys
 				ld.pending.noteFlush()
 			}
 		}
@@ -538,7 +540,7 @@ func (h *logHook) rebuildPending() {
 	}
 }
 
-// noteFlush notes that a flush follows the writes in flight.
+// noteFlush records that a flush follows the writes in flight, so their keys are no longer certain to exist.
 func (w *pendingWrites) noteFlush() {
 	for hash, k := range w.keys {
 		w.keys[hash] = pendingWrite{by: k.by}

@@ -8,8 +8,8 @@ import (
 )
 
 // To an origin, a split looks like a leadership change: the child shards inherit the outboxes that their leaders must
-// close, and the backlogs for their keys. That is safe at any time. PrepareSplit only spares clients errors, and keeps
-// a transaction's writes in a single store.
+// close (see writerFencing), and the backlogs for their keys. That is safe at any time. PrepareSplit only spares
+// clients errors, and keeps a transaction's writes in a single store.
 
 // drainTime limits how long PrepareSplit delays writes. After that, the split is postponed. It is well below
 // commit.Patience and an origin's default timeout, either of which would make the writes fail.
@@ -156,7 +156,8 @@ func (s *Shard) AddLog(l *Log) {
 	}
 }
 
-// descendants returns l itself, or its current descendants if its shard has split. The caller holds the log's owner.
+// descendants returns l itself, or its current descendants if its shard has split. The caller holds the log's shard
+// actor.
 func (l *Log) descendants() []*Log {
 	if !l.Sealed() {
 		return []*Log{l}

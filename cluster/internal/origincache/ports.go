@@ -114,8 +114,8 @@ type ShardPort interface {
 	Confirm(logs []*Log, failed func(error), then func())
 }
 
-// LogPort is a Log's view of its node. Its Mailbox belongs to the log's actor, which is the shard's owner or the
-// journal. The caller holds an owner of the log's keys, unless a comment says otherwise.
+// LogPort is a Log's view of its node. Its Mailbox belongs to the log's actor, which is a shard actor or the journal.
+// Unless a comment says otherwise, the caller holds a shard actor that owns keys of the log.
 type LogPort interface {
 	Mailbox
 

@@ -95,6 +95,7 @@ func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, e
 			return cache.Awaited, ""
 		}
 		return cache.Unknown, ""
+	// Wait for the log entry in flight that writes the key. That may be a flush, which names no keys.
 	case ld.pending.has(k) && ld.table.Line(k.Bytes) >= 0: // an entry without keys counts as a write of each key
 		ld.asked = append(ld.asked, k.Bytes)
 		return cache.Awaited, ""

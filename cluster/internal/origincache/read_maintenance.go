@@ -13,8 +13,8 @@ import (
 
 // maintenance does the background work for one origin's keys in one shard actor. Read-through acts only on a miss,
 // which is not enough for a value that outlived its TTL during an outage, a key that a search index needs, or a nil
-// reply that a client has cached. Such keys wait in bounded queues, and each of the actor's sweeps handles those that
-// are due.
+// reply that a client has cached. Such keys wait in bounded queues, and each of the actor's periodic sweeps handles
+// those that are due.
 type maintenance struct {
 	engine *Engine
 	shard  *Shard
@@ -68,7 +68,8 @@ func newMaintenance(s *Shard, o *originActor) *maintenance {
 	m, limit := &maintenance{engine: s.engine, shard: s, origin: o}, dueQueueBytes/s.engine.layout.Owners
 	m.aging.Limit, m.extended.Limit, m.wanted.Limit, m.absent.Limit = limit, limit, limit, limit
 	m.restored.Limit, m.edited.Limit = limit+limit/8, limit
-	m.hasFirm = o.cfg.Behind && o.cfg.Counts() && o.cfg.TTL > 0 // replicas do not track write-behind deadlines
+	// Assume that there are values to age, because replicas do not track the deadlines of write-behind writes.
+	m.hasFirm = o.cfg.Behind && o.cfg.Counts() && o.cfg.TTL > 0
 	return m
 }
 
@@ -90,8 +91,8 @@ func (m *maintenance) run(now cache.Millis) {
 	m.reload(now)
 }
 
-// exceedsTTL reports whether the origin is a database and a firm deadline is later than its ttl option allows. Other
-// origins specify how long a value may be cached, which overrides the ttl option.
+// exceedsTTL reports whether the origin is a database and a firm deadline (a hard TTL) is later than its ttl option
+// allows. Other origins specify how long a value may be cached, which overrides the ttl option.
 func (m *maintenance) exceedsTTL(deadline, now cache.Millis) bool {
 	cfg := m.origin.cfg
 	return cfg.TTL > 0 && deadline > now+cfg.TTL.Milliseconds() && cfg.Counts()
@@ -200,7 +201,7 @@ func (m *maintenance) indexable() bool {
 	return m.origin.cfg.As == "hash" || m.origin.cfg.Types() == config.AllTypes
 }
 
-// changed handles a key that may have a new value in the origin that the cache will not receive.
+// changed is called when the origin may have a new value for a key, and the cache is not getting that value.
 func (m *maintenance) changed(key []byte) {
 	s, k := m.shard, m.engine.layout.Key(key)
 	s.invalidateNil(key)
@@ -336,7 +337,7 @@ func (s *Shard) NoteRead(key []byte) {
 }
 
 // readNil records that a client may have cached a key's absence. Without the follow option, the client is sent an
-// invalidation after as long as the server caches a miss.
+// invalidation once the time for which the server caches a miss has passed.
 func (m *maintenance) readNil(key []byte) {
 	cfg, e := m.origin.cfg, m.engine
 	if cfg.Follow || m.absent.Has(key) {

@@ -24,7 +24,8 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 		return id >= 0 && fits(id, key)
 	}))
 	s.invalidateNils(fits)
-	s.port.AdoptIndexes() // the indexes decide which keys are reloaded, and no sweep may have adopted them yet
+	// The indexes decide which keys are reloaded, and right after startup the actor may not have adopted them yet.
+	s.port.AdoptIndexes()
 	var job *staleJob
 	if s.engine.hasLog() {
 		s.loader.staleJobs++
@@ -231,9 +232,9 @@ func (s *Shard) serveStale(u *update, now cache.Millis) {
 // mayServeStale reports whether a stale copy that is kept until end may be served after a failed load. slow means that
 // the load timed out.
 //
-// While notices are arriving, ORIGIN SYNC succeeds, so a copy may be served only if it expired during this outage
-// rather than being invalidated. Otherwise any copy may be served, except that a timeout alone, as on a locked table,
-// is not evidence of an outage.
+// While a database is reporting its changes, ORIGIN SYNC succeeds, which promises that clients no longer see
+// invalidated values. So a copy may then be served only if it merely expired during this outage. Otherwise any copy may
+// be served, unless the load timed out and nothing else points to an outage, as happens with a locked table.
 func (a *originActor) mayServeStale(end cache.Millis, slow bool) bool {
 	since := a.failingSince.Load()
 	if a.notifies() {

@@ -11,15 +11,15 @@ import (
 	"duva/cluster/origin"
 )
 
-// borrowsAt keeps a reader from waiting forever for a row that changes during every load. Starting with this wait, a
-// reader uses the load's result even if it is outdated. See cache.Loan.
+// borrowsAt keeps a reader from waiting forever for a row that changes during every load. From wait number borrowsAt
+// on, a reader uses (borrows) the load's result even if it is outdated. See cache.Loan.
 //
-// A writer cannot use such a value, so it retries until the origin's timeout. Starting with this wait, it also lets an
+// A writer cannot use such a value, so it retries until the origin's timeout. From the same wait on, it also lets an
 // outdated load finish, so that it does not start a new load on every change.
 const borrowsAt = 3
 
 // stall records that a batch is waiting at its first call, and returns the time at which the client times out. The
-// caller holds the keys' owners.
+// caller holds the keys' shard actors.
 func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	if b.Waits <= 1 || b.Stall == nil || b.Stall.Call != b.First {
 		b.Stall = &cache.Stall{Call: b.First, Since: e.now(), Loans: loansOf(b)}
@@ -106,8 +106,8 @@ func lend(u *update, waiting []origin.Waiter) {
 	}
 }
 
-// awaitEntry makes a client wait for the entry in flight that writes a key, or for a load if this is the client's last
-// wait. It returns false if no entry writes the key.
+// awaitEntry makes a client wait for the log entry in flight that writes a key. If last is true (see borrowsAt), it
+// waits for a new load instead, if one can start. awaitEntry returns false if no entry writes the key.
 func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	k := ld.engine.layout.Key(key)
 	if !ld.pending.has(&k) {
@@ -167,7 +167,7 @@ func (w *loadWait) Done() {
 }
 
 // park makes a request wait for the keys that stopped its batch, and reports whether it is waiting. The client
-// resubmits the request once they are loaded. The caller holds the owners, which have just run the batch.
+// resubmits the request once they are loaded. The caller holds the log's shard actors, which have just run the batch.
 func (h *logHook) park(r *commit.Request) bool {
 	e, sender := h.engine, senderOf(r)
 	done := sender.Completion()
@@ -204,7 +204,7 @@ func (ld *loader) forgetAsked() {
 
 // AwaitLoads defers a request's completion until the keys that stopped its batch are ready, and reports whether there
 // are any such keys. If so, the caller must not complete the request, because done.Done is called when they are ready.
-// The caller holds the owners, which have just run the batch.
+// The caller holds the shard actors in owners, which have just run the batch.
 func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	if e.origins == nil {
 		return false
@@ -243,7 +243,7 @@ func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= fewWaits }
 // fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
 const fewWaits = 64
 
-// release lets clients continue.
+// release wakes the waiting clients.
 func release(waiting []origin.Waiter) {
 	for _, w := range waiting {
 		w.Done()

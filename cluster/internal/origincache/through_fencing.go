@@ -13,8 +13,8 @@ import (
 // leadership while its writes are in flight, and they may arrive much later. To keep an old write from overwriting a
 // new one, the new leader takes these steps before it sends any writes:
 //
-//  1. It closes the previous leader's outboxes in the origin by setting their positions to closedPosition, so that a
-//     late transaction fails.
+//  1. It closes the previous leader's outboxes (named sequences of transactions) in the origin by setting their
+//     positions to closedPosition, so that a late transaction fails.
 //  2. It logs the names of its own outboxes with `backlog led ..`, so that the next leader can close them.
 //  3. It makes the origin's cached keys stale, so that clients reload them, because the log may be missing values that
 //     the origin accepted.
@@ -136,7 +136,8 @@ func (f *writerFencing) announce() {
 func (f *writerFencing) open(own leaderOutboxes) {
 	l, e, o := f.log, f.log.engine, f.origin
 	l.eachQueue(o.id, func(s *Shard, i int, q **writeQueue) {
-		if _, known := s.suspects(o, l.Number); !known || !o.cfg.Counts() { // a database reports our writes, too
+		// An SQL database also sends notices for the cache's own writes, so the known suspects cover those too.
+		if _, known := s.suspects(o, l.Number); !known || !o.cfg.Counts() {
 			fits := func(id int, key []byte) bool { return id == o.id && e.inLog(l.Number, key) }
 			s.makeStale(e.now(), fits, func() {})
 			if known || !o.cfg.Follow { // otherwise cleanUp has already counted the failover

@@ -23,8 +23,8 @@ func (c *change) messageBytes() (n int) {
 	return n
 }
 
-// call returns the call that publishes a message. Publishing counts as a write, which the log must judge, only in a
-// cluster.
+// call returns the call that publishes a message. In a cluster, publishing counts as a write, so the log must judge the
+// call. Otherwise it is accepted up front.
 func (m message) call(now cache.Millis) cache.Call {
 	c := cache.Call{Cmd: m.cmd, Args: m.args, Now: now}
 	if m.cmd.Flags&cache.Write == 0 {
@@ -101,8 +101,9 @@ func answerMessages(messages []message, b *Batch, others int) {
 	}
 }
 
-// forgetMessages removes the messages from changes, so that a retry does not publish them twice. The first entry is
-// already in the leader's log, and the leader will either apply it or lose leadership and abandon the changes.
+// forgetMessages removes the messages from changes, so that a retry does not publish them twice. The entry from the
+// first attempt is already in the leader's log, and the leader will either apply it or lose leadership and abandon the
+// changes.
 func (ld *loader) forgetMessages(changes []*origin.Change) {
 	for _, all := range changes {
 		c := ld.queues.changes[all]

@@ -7,9 +7,9 @@ import (
 	"duva/cluster/origin"
 )
 
-// A leader that loses its shard between a store and its installation must reply UNKNOWN. So before a planned transfer,
-// it pauses its write queues: they finish the stores in flight and start no new ones. Changes that queue up in the
-// meantime are withdrawn when leadership moves, and run on the next leader.
+// A leader that loses its shard after sending a store to the origin, but before logging its values, must reply UNKNOWN.
+// So before a planned transfer, it pauses its write queues: they finish the stores in flight and start no new ones.
+// Changes that queue up in the meantime are withdrawn when leadership moves, and run on the next leader.
 //
 // If an origin does not track outbox positions, the next leader would wait for late stores, and its clients would time
 // out. So a write queue for such an origin also retires, by logging that there are no outboxes. If the transfer fails,

@@ -11,8 +11,8 @@ import (
 )
 
 // writeQueues implements `write through` for one shard actor's keys, and belongs to that actor. The origin may refuse a
-// write, so no client may see the new value before the origin has it. Commands therefore run on a draft rather than on
-// the cache:
+// write, so no client may see the new value before the origin has it. Commands therefore run on a draft (a private copy
+// of their keys) rather than on the cache:
 //
 //	shard actor  computes the new values in a draft,     --storeRequest-->  originActor
 //	             and adds them to a writeQueue                                  | origin.Origin.Store
@@ -224,8 +224,8 @@ func (ld *loader) spans(t *writeTxn) bool {
 // owns reports whether a key belongs to the loader's shard actor.
 func (ld *loader) owns(k *cache.Key) bool { return ld.engine.loaderOf(k) == ld }
 
-// holding calls f while holding the owners of all keys in the queues. It does so immediately, unless a change spans
-// several actors.
+// holding calls f while holding the shard actors of all keys in the queues. It does so immediately, unless a change
+// spans several actors.
 func (qs *writeQueues) holding(f func()) {
 	if qs.spanning == 0 {
 		f()

@@ -12,8 +12,8 @@ import (
 	"duva/resp"
 )
 
-// dispatch sends the next changes of a write queue, unless a store is in flight, or the log has to accept earlier ones
-// first.
+// dispatch sends a write queue's next changes to the origin as one transaction, called a store. It does nothing while a
+// store is in flight, or while the log still has to accept earlier changes.
 func (ld *loader) dispatch(q *writeQueue) {
 	if q.name == "" || len(q.accepted) > 0 && q.installing != nil {
 		return
@@ -134,7 +134,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 		last, readers := qs.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
 		if k := qs.engine.layout.Key([]byte(key)); last {
 			qs.draft.Drop(&k)
-		} else if all.Result != origin.Accepted { // with a log, there may be accepted values for the key
+		} else if all.Result != origin.Accepted { // earlier accepted values may still be waiting for the log
 			qs.restoreKey(&k, qs.of(c.originID, &k), qs.engine.now())
 		}
 		waiting = append(waiting, readers...)
@@ -199,7 +199,7 @@ func (s *Shard) ExpireChanges(now cache.Millis) {
 	s.loader.queues.holding(func() { s.answerLate(now) })
 }
 
-// answerLate implements ExpireChanges. The caller holds the owners of all keys in the queues.
+// answerLate implements ExpireChanges. The caller holds the shard actors of all keys in the queues.
 func (s *Shard) answerLate(now cache.Millis) {
 	qs := s.loader.queues
 	var waiting []origin.Waiter

@@ -24,7 +24,7 @@ func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next
 	return ld.engine.loaderOf(t.key).send(t) // in a transaction, the key may belong to another actor
 }
 
-// newTxn returns a writeTxn for the call first or, if whole is true, for the transaction that starts with it. Its
+// newTxn returns a writeTxn for a single call or, if whole is true, for the transaction that starts with that call. Its
 // originID is -1 if it does not write through.
 func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *writeTxn {
 	t := &writeTxn{space: space, first: first, whole: whole, originID: -1}
@@ -44,7 +44,8 @@ func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *wri
 	return t
 }
 
-// retimes reports whether a call changes only a row's deadline, which its origin stores.
+// retimes reports whether a call changes only a key's deadline (its expiration time), and the key's origin stores that
+// deadline in the row.
 func (ld *loader) retimes(c *cache.Call) bool {
 	return c.Retimes() && storesDeadlines(ld.engine.configOf(&c.Keys[0]))
 }
@@ -60,7 +61,7 @@ func (ld *loader) Entire(k *cache.Key) bool {
 }
 
 // Entire reports whether a key in database 0 belongs to a Redis origin with `write through`. That server must accept
-// even a blocked client's pop. The caller holds the key's owner.
+// even a blocked client's pop. The caller holds the key's shard actor.
 func (e *Engine) Entire(k *cache.Key) bool { return e.origins != nil && e.loaderOf(k).Entire(k) }
 
 // Lasting implements cache.FieldGuard.
@@ -120,7 +121,7 @@ type txnKey struct {
 	lapsed      cache.DraftValue // the previous value, if the last change set a deadline in the past
 }
 
-// each calls f for the calls.
+// each calls f for each of the writeTxn's calls.
 func (t *writeTxn) each(f func(*cache.Call)) {
 	for c := t.first; c != nil; c = c.Next {
 		if f(c); !t.whole {
@@ -129,8 +130,9 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 	}
 }
 
-// collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a split could
-// otherwise separate them. A separable call is exempt, because the session would just divide it again.
+// collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a shard split could
+// otherwise separate them. A call that treats each key independently is exempt, because the session would just divide
+// it among the shards again.
 func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (errMsg string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
@@ -269,7 +271,9 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, errMsg string) {
 		call.Sent = c.sent[n]
 		n++
 	})
-	if nothing && !ld.engine.hasLog() { // run on the cache, the calls would see the copy's deadline
+	// Reply with the draft's results. If the calls ran on the cache, they would see the cached copy's deadline instead
+	// of the row's.
+	if nothing && !ld.engine.hasLog() {
 		c.answer(cache.Sent{Ended: true}, nil)
 		return cache.Awaited, ""
 	}
@@ -305,7 +309,7 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, errMsg string) {
 	return cache.Awaited, ""
 }
 
-// compute runs the calls of a writeTxn in the draft, and returns their effects.
+// compute runs the calls of a writeTxn in the draft, a private copy of their keys, and returns their effects.
 func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes []origin.Effect, errMsg string) {
 	cfg := qs.engine.origins[t.originID].cfg
 	for i := range t.keys {
@@ -345,7 +349,8 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		key := qs.shard.loader.table.Key(t.originID, v.key.Bytes)
 		w := origin.Effect{Write: origin.Write{Key: key, Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
 		w.Expects = k.expects
-		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil // only a load shows what `set` stored
+		// With custom SQL in the get and set options, only a load shows what was really stored.
+		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
 		if k.retimed && !k.emptied {
 			k.fields = append(k.fields, []byte(origin.DeadlineField))
@@ -357,7 +362,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		switch {
 		case k.lapsed.Exists && !cfg.Counts():
 			errMsg = pastDeadlineError(cfg)
-		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // the row stays
+		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // expire the row instead of deleting it
 			w.Delete, w.Value, w.Fields, w.Deadline = false, k.lapsed.Text, k.lapsed.Fields, now
 		case !v.Exists:
 		case types == config.AllTypes:
@@ -366,7 +371,8 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 			errMsg = "ORIGIN refused: " + cfg.Pattern + " can have " + types + " only"
 		case v.ExpiringFields:
 			errMsg = cache.Lasting.Fault(t.first)
-		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]: // after RENAME
+		// The row has no deadline: either none is set, or RENAME has carried over the TTL of another key's cached copy.
+		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]:
 			v.Deadline = new(origin.Found).Deadline(cfg, now, qs.engine.sys.Uint64())
 		case v.Deadline == k.deadline && !k.retimed:
 			w.Keep, v.same, v.Firm = true, true, k.firm // an unchanged TTL may belong only to the cached copy

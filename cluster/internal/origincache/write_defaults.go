@@ -65,7 +65,7 @@ func (h *logHook) awaitDefault(r *commit.Request, c *cache.Call, now cache.Milli
 	k := &c.Keys[0]
 	ld := h.engine.loaderOf(k)
 	if creator := ld.pending.keys[k.Hash].creator; creator != nil && !creator.ended {
-		return ld.Missing(k, now) // waits for the entry
+		return ld.Missing(k, now) // wait for the entry that may create the row
 	}
 	if r.Batch.Whole {
 		errMsg = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))

@@ -101,7 +101,8 @@ func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	}
 }
 
-// ageStored passes the deadlines of the writes that have just arrived to the maintenance of their keys.
+// ageStored tells the keys' maintenance about the deadlines set by the writes that have just reached the origin. See
+// maintenance.wroteDeadline.
 func (e *Engine) ageStored(b *backlog) {
 	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
 		if u.Deadline != 0 && !u.Keep {
@@ -113,8 +114,8 @@ func (e *Engine) ageStored(b *backlog) {
 // maxRowBytes limits the total size of the rows in one record. The keys of further rows are deleted from the cache.
 const maxRowBytes = 1 << 20
 
-// rowsOf returns the rows for the next `backlog arrived` record, and their keys. Each row is encoded as these
-// arguments:
+// rowsOf returns the rows for the next `backlog stored` or `backlog arrived` record, and their keys. Each row is
+// encoded as these arguments:
 //
 //	its write's number, deadline or 0, n, and n arguments for cache.Load; if n is 0, the cached key is deleted
 func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
