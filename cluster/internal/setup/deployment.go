@@ -15,7 +15,7 @@ import (
 
 // deployment describes the nodes and their settings, as recorded in init.conf.
 type deployment struct {
-	mode  string // "replicated", "cluster", or "" if standalone or not repeated in a later run
+	mode  string // "replicated" or "cluster"; "" if standalone, or if a later run omits the flag
 	nodes []node
 	names []string      // extra names for the certificates
 	lines []config.Pair // the additional settings

@@ -92,7 +92,8 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 		p.write(recordFile, d.record())
 	}
 	// An added node's join lists only the earlier nodes. If it listed itself, it could create a second cluster while
-	// they are creating theirs. But once one of them has left, their old join can no longer create a cluster.
+	// they are creating theirs. But once an earlier node has left, the old list can no longer create a cluster, so
+	// every node gets the full new list.
 	stay := earlier.common(d)
 	p.known = slices.Concat(earlier.nodes, d.nodes)
 	p.regroups = p.grows || len(stay) < len(earlier.nodes)

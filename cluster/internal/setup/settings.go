@@ -71,7 +71,8 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 	}
 	old, err := p.read(name)
 	p.fail(err)
-	changed = "join " + joinList(join) // duplicates are harmless, but a missing node could split a restore in two
+	// Listing a node twice is harmless, but if one were missing, a restore could form two clusters.
+	changed = "join " + joinList(join)
 	text := joinLine.ReplaceAllLiteral(old, []byte(strings.Join(union([]string{changed}, own...), ",")))
 	if p.grows {
 		changed = d.clusterLines(n, join)
