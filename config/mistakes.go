@@ -109,8 +109,8 @@ func (l *loader) warnOfSentinel(a assignment) {
 // builtInModule matches the file names of the Redis and Valkey modules whose features Duva has built in.
 var builtInModule = regexp.MustCompile(`(?i)json|search|bloom`)
 
-// missingModule returns what stops working because a is ignored, or "" unless a is a loadmodule for a module that Duva
-// has no equivalent of. It omits the module's arguments, which may include a password.
+// missingModule describes the features that are lost by ignoring a loadmodule line. It returns "" for any other line,
+// and for a module whose features Duva has built in. It omits the module's arguments, which may include a password.
 func missingModule(a assignment) string {
 	words := strings.Fields(strings.Join(a.words, " "))
 	if canonical(a.name) != "loadmodule" || len(words) == 0 {

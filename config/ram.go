@@ -9,7 +9,8 @@ func (c *Config) NeededRAM(cores int) int64 {
 	}
 	limit := min(c.MaxMemory, 1<<60) // so that no sum overflows
 
-	// Free cells use up to a seventh of the limit. The rest of the extra 25% is for garbage and requests in flight.
+	// Free slab cells use up to a seventh of the limit. The rest of the extra 25% is for garbage and requests in
+	// flight.
 	need := limit + limit/4 + 24<<20 + int64(cores)*(512<<10)
 	if c.Compression {
 		need += limit / 20 // frequently used values stay uncompressed

@@ -78,8 +78,8 @@ func (c *Config) spreadPatterns() []string {
 	return strings.FieldsFunc(c.SpreadKeys, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// hasHome reports whether spread-keys leaves some keys in the home shard, and so gives them a different slot than
-// cluster clients would compute.
+// hasHome reports whether spread-keys is set but does not match all keys. The other keys stay together in the home
+// shard, so their slots differ from those that cluster clients would compute.
 func (c *Config) hasHome() bool {
 	list := c.SpreadList()
 	return list != "" && list != "*"
