@@ -43,7 +43,8 @@ const longGap = time.Second
 // cleanly hands over within a few milliseconds.
 const failedGap = 100 * time.Millisecond
 
-// Failovers returns how many times a shard has been leaderless for at least failedGap and then got a new leader.
+// Failovers returns how many times a shard has changed leaders after at least failedGap without one. A gap of longGap
+// or more counts even if the same leader returns.
 func (c *Chronicle) Failovers() int64 { return c.failed }
 
 // Compare calls note for each event since the last call. A member's first view produces no events.
