@@ -21,11 +21,13 @@ import (
 )
 
 const (
-	// syncChannel carries barrier tokens. Notifications arrive in commit order, even across channels.
+	// syncChannel carries barrier tokens; see driver.Source.Mark. Notifications arrive in commit order, even across
+	// channels.
 	syncChannel = pgwire.Channel + "_sync"
 
 	// originChannel reports that any key of one origin may have changed. It carries "(" and then ")", each with the CRC
-	// of the origin's pattern. An empty notification between the two doesn't apply to other origins.
+	// of the origin's pattern. An empty notification on pgwire.Channel normally invalidates all origins, but is ignored
+	// between the two.
 	originChannel = pgwire.Channel + "_line"
 )
 
@@ -83,7 +85,8 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
 		socket: c.Conn, answers: answers, origins: f.Origins,
 	}
-	s.watchers.Store(new(watchers)) // safe, because an origin's first inspection invalidates all its keys
+	// No watchers are needed yet, because an origin's first inspection invalidates all its keys.
+	s.watchers.Store(new(watchers))
 	for _, o := range f.Origins {
 		s.patterns = append(s.patterns, origin.NewPattern(o.Settings.Pattern))
 	}
@@ -91,7 +94,8 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	return f.RelayFrom(primary, s)
 }
 
-// Read implements driver.Source. It always returns more as true, because the monitor may be waiting for a reply.
+// Read implements driver.Source. more is always true, because the monitor may be waiting for a reply, so the caller
+// must not pause.
 func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 	var answers []byte
 	_, err = driver.ReadStream(s.socket, func(in []byte) (used int, err error) {

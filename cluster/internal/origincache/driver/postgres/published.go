@@ -87,7 +87,7 @@ func (m *monitor) describe(o *driver.Origin) (server catalog.Server, tables []ca
 	return server, tables, err
 }
 
-// describeTables is describe without the server.
+// describeTables describes o's tables. It returns them even if the server rejects o's statements.
 func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err error) {
 	if _, err := m.renew(o); err != nil {
 		return nil, err

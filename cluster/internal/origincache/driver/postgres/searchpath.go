@@ -11,11 +11,11 @@ import (
 )
 
 // A name must resolve to the same table for the monitor as for the loads, whose URL may have a different search_path.
-// If both use the same role, the monitor adopts the loads' path. Otherwise that would let the loads' role choose which
-// functions the monitor runs, so the monitor keeps its own path, and compares the relations that the two sessions lock
-// for the query.
+// If both use the same role, the monitor adopts the loads' path. With different roles, adopting it would let the loads'
+// role choose which functions the monitor runs. So the monitor keeps its own path, and compares the relations that the
+// two sessions lock for the query.
 
-// sessionQuery returns a session.
+// sessionQuery returns a session struct as JSON.
 const sessionQuery = `SELECT json_build_object(
 'Path', replace(replace(current_setting('search_path'), '"$user"', '$user'), '$user', quote_ident(current_user)),
 'Defaults', ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)::text,
@@ -23,15 +23,16 @@ const sessionQuery = `SELECT json_build_object(
 
 // session holds a session's search_path, and versions of the defaults that a new session would take it from.
 type session struct {
-	Path     string
-	Defaults string // changes with ALTER ROLE and ALTER DATABASE; a standby has the same once it has replayed them
+	Path string
+	// Defaults changes with ALTER ROLE and ALTER DATABASE. A standby has the same value once it has replayed them.
+	Defaults string
 	Reloaded string // changes with the configuration file
 }
 
 // loadSession is what a monitor knows about the sessions that load from one URL.
 type loadSession struct {
-	session           // Reloaded is the monitor's value
-	err     error     // from the last attempt to query such a session
+	session           // except for Reloaded, which is the monitor's own value
+	err     error     // error from the last attempt to query such a session
 	retry   time.Time // earliest next attempt after an error
 }
 

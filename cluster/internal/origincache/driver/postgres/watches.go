@@ -35,7 +35,7 @@ func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
 	return sql, nil
 }
 
-// checkWatches is checkTriggers for an origin with dependencies.
+// checkWatches returns an error if the triggers for o's dependencies would miss changes.
 func (m *monitor) checkWatches(o *driver.Origin) error {
 	if err := m.fitTriggers(o); err != nil {
 		return err
