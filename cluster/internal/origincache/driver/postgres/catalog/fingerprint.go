@@ -1,6 +1,6 @@
 package catalog
 
-// withTree defines the CTE tree: the table $1, its partitions, and all tables that inherit from it.
+// withTree defines the CTE "tree": the table $1, its partitions, and all tables that inherit from it.
 const withTree = `WITH RECURSIVE tree (oid) AS (
 	SELECT to_regclass($1::text)::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = oid)`
 
@@ -32,8 +32,8 @@ FROM tree ORDER BY oid)), 0)`
 }
 
 const (
-	// withTypes defines the CTE types: the user-defined types in the table's columns, at any depth. Built-in types have
-	// OIDs below 16384.
+	// withTypes defines the CTE "types": the user-defined types in the table's columns, at any depth. Built-in types
+	// have OIDs below 16384.
 	withTypes = `, types (oid) AS (
 	SELECT atttypid FROM pg_attribute WHERE attrelid = to_regclass($1::text) AND atttypid >= 16384
 	UNION SELECT part FROM types, unnest((SELECT ARRAY[typelem, typbasetype]

@@ -42,7 +42,8 @@ const (
 	priceOfIndex = `-- An index identifies the old rows of %q, so the WAL need not have them whole. Before you drop that
 -- index, one of its columns or their NOT NULL, set REPLICA IDENTITY DEFAULT, or else updates of the table fail.
 `
-	// useIndex widens the identity to an index, unless another origin's SQL has since set one that suffices.
+	// useIndex is PL/pgSQL that makes an index the replica identity, unless another origin's SQL has meanwhile set an
+	// identity that suffices.
 	useIndex = `DECLARE present text[]; BEGIN
 	SELECT ` + identityColumns + ` INTO present FROM pg_class c WHERE oid = %s::regclass AND relreplident <> 'f';
 	IF NOT FOUND OR present @> %s THEN RETURN; END IF;

@@ -59,7 +59,7 @@ type Part struct {
 	Generated []string
 	Withheld  []string // generated columns that PostgreSQL 18 and later don't accept in the identity
 
-	Indexes []Index // the narrowest first
+	Indexes []Index // possible replica identities, the narrowest first
 
 	Published bool
 	Filtered  bool // the publication has only some of its rows or columns
