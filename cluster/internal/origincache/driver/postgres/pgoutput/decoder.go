@@ -25,8 +25,8 @@ var errEnded = errors.New("the server has ended the stream of changes")
 type Decoder struct {
 	tables  *Tables
 	layouts map[uint64][]attribute // by table OID
-	columns int                    // total in layouts, plus one per table
-	open    changes.Commit         // its ID is 0 between transactions
+	columns int                    // total number of columns in layouts, plus one per table
+	open    changes.Commit         // the current transaction; its ID is 0 between transactions
 	done    []changes.Commit
 
 	before, after []cell // reusable buffers for a message's rows

@@ -11,7 +11,7 @@ import (
 // during streaming, or if creating the slot waits too long for open transactions.
 const Options = "-c wal_sender_timeout=10s -c idle_session_timeout=10s -c lock_timeout=30s"
 
-// Prefix marks the logical messages that carry barrier tokens.
+// Prefix marks the logical messages that carry barrier tokens; see driver.Source.Mark.
 const Prefix = "duva"
 
 // Protocol message types.
