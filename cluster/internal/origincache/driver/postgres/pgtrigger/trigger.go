@@ -74,7 +74,8 @@ COMMIT;
 		Literal(t.Table), PartChannel)
 }
 
-// Tree returns a WITH clause that defines tree: table, its partitions, and all tables that inherit from it.
+// Tree returns a WITH clause that defines the CTE "tree": the given table, its partitions, and all tables that inherit
+// from it.
 func Tree(table string) string {
 	return "WITH RECURSIVE tree (oid, depth) AS (SELECT " + table + "::oid, 0 " +
 		"UNION SELECT inhrelid, depth + 1 FROM pg_inherits JOIN tree ON inhparent = oid)"
