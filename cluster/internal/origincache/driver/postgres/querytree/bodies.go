@@ -21,7 +21,7 @@ var bodyWord = regexp.MustCompile(`(?s)(--[^\n]*|/\*.*?\*/)|[eE]'(?:[^'\\]|\\.|'
 	`[\w$[:^ascii:]]+|\S`)
 
 var (
-	takeFrom = strings.Fields("extract overlay substring trim") // as in EXTRACT(DAY FROM x)
+	takeFrom = strings.Fields("extract overlay substring trim") // functions with FROM in their arguments
 	endFrom  = strings.Fields("select values with where group order window loop ;")
 )
 

@@ -49,8 +49,8 @@ WHEN y.typoutput::text IN ('textout', 'varcharout') THEN 'text'
 WHEN y.typoutput::text IN ('bpcharout', 'uuid_out', 'boolout', 'enum_out', 'numeric_out', 'date_out', 'timestamp_out',
 	'timestamptz_out') THEN y.typoutput::text END`
 
-// version is the SQL for a hash of the definitions of the relations in the CTE used. Unlike catalog.Fingerprint, it is
-// unaffected by TRUNCATE.
+// version is the SQL for a hash of the definitions of the relations in the CTE "used". Unlike catalog.Fingerprint, it
+// is unaffected by TRUNCATE.
 const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `'), ARRAY(SELECT concat_ws(' ',
 	c.oid::regclass, relnamespace, relowner, relacl, reloptions, relrowsecurity, relforcerowsecurity,
 	row_security_active(c.oid), has_table_privilege(c.oid, 'SELECT'),
@@ -63,8 +63,8 @@ const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `')
 const callsVersion = `hashtextextended(concat(ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY (calls) ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid), ` + textSearch + `), 0)::text`
 
-// textSearch covers every text search configuration and dictionary if any of the calls uses them, because a query may
-// choose one through a column or a setting.
+// textSearch is the part of callsVersion that covers text search. If any of the calls uses text search, it includes
+// every configuration and dictionary, because a query may choose one through a column or a setting.
 const textSearch = `CASE WHEN calls::text ~ 'to_ts(query|vector)|ts_(headline|lexize|match_t)|unaccent' THEN concat(
 	ARRAY(SELECT xmin FROM pg_ts_config ORDER BY oid), ARRAY(SELECT xmin FROM pg_ts_dict ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_ts_config_map ORDER BY mapcfg, maptokentype, mapseqno)) END`
@@ -133,9 +133,9 @@ ELSE provolatile = 'i' OR provolatile = 's' AND coalesce(probin, '') ~ '` + tabl
 
 // NamesQuery returns Names. $1 to $3 come from Tree.OIDs, and $4 is Schema.OIDs.
 //
-// The CTE called holds the functions that the query is known to use. The CTE mentioned adds every function whose name
-// appears in the body of another. That is a guess, so it is only used to detect replaced functions, and to choose the
-// bodies for Names.Functions.
+// The CTE "called" holds the functions that the query is known to use. The CTE "mentioned" adds every function whose
+// name appears in the body of another. That is a guess, so it is only used to detect replaced functions, and to choose
+// the bodies for Names.Functions.
 const NamesQuery = `WITH RECURSIVE called (oid) AS (
 	SELECT unnest($2::oid[] || ARRAY(SELECT unnest(ARRAY[aggtransfn, aggfinalfn])::oid FROM pg_aggregate
 		WHERE aggfnoid::oid = ANY ($2) AND aggfnoid::oid >= 16384))

@@ -41,7 +41,7 @@ type translation struct {
 	entries int // range table entries translated so far
 	depth   int // recursion depth of scope.column
 	failed  bool
-	reached map[*value]bool // those entries, each keyed by the address of its first field
+	reached map[*value]bool // the translated entries, each keyed by the address of its first field
 }
 
 // scope is one level of a query.
@@ -91,7 +91,7 @@ func (t *translation) fail() autodepends.Query {
 	return autodepends.Opaque()
 }
 
-// subquery translates a query whose outer level is s.
+// subquery translates a query whose enclosing scope is s.
 func (s *scope) subquery(v value) autodepends.Query {
 	if v.text != "QUERY" {
 		return s.fail()
@@ -228,7 +228,8 @@ func (s *scope) addSubqueries(n *autodepends.Node, v value) {
 // addCondition adds v, an expression that is true for every row of n.
 func (s *scope) addCondition(n *autodepends.Node, v value) { s.addTest(n, v, autodepends.Query{}) }
 
-// addTest is like addCondition, but v may refer to the outputs of in, the subquery of an enclosing IN.
+// addTest is like addCondition, but v may be the test expression of an IN or ANY. The argument "in" is then the
+// subquery whose outputs v refers to.
 func (s *scope) addTest(n *autodepends.Node, v value, in autodepends.Query) {
 	args, link := v.field("args"), v.number("subLinkType")
 	for _, operand := range s.strictOperands(v) {
@@ -273,7 +274,7 @@ func (s *scope) operand(n *autodepends.Node, v value, in autodepends.Query) auto
 	return n.AddScalar(s.subquery(v.field("subselect")))
 }
 
-// term translates an expression. The parameter in is as for addTest.
+// term translates an expression. See addTest for the argument "in".
 func (s *scope) term(v value, in autodepends.Query) autodepends.Term {
 	switch {
 	case v.text == "VAR":
