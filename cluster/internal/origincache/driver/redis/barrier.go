@@ -8,8 +8,9 @@ import (
 	"duva/resp"
 )
 
-// barrierText is the argument of the PING that acts as a barrier. The server queues an invalidation before it replies
-// to the writer, so the reply to this PING comes after the invalidations for all acknowledged writes.
+// barrierText is the argument of the PING that acts as a barrier, which waits until all earlier changes have been
+// reported. The server queues an invalidation before it replies to the writer, so the reply to this PING comes after
+// the invalidations for all acknowledged writes.
 const barrierText = "barrier"
 
 // barrier sends a barrier. The goroutine in conn.Follow reads its reply.

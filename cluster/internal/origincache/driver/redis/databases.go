@@ -33,7 +33,8 @@ func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
 	return numbers, nil
 }
 
-// probeDatabases is OtherDatabases for a user who may not run INFO. It skips the databases that the user cannot select.
+// probeDatabases finds the other databases with SELECT and SCAN, for a user who may not run INFO. It skips the
+// databases that the user cannot select.
 func (c *conn) probeDatabases(deadline time.Time) (numbers []int, err error) {
 	for db := range maxProbed {
 		keys, next, err := c.ListIn(db, "*", nil, deadline)

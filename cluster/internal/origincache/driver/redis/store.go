@@ -57,7 +57,8 @@ func (r *result) add(v resp.Value) (last bool) {
 		r.err = outbound.ErrUnexpected
 	}
 	for i := range v.List {
-		r.fail(i, v.List[i]) // the server ran the other commands; they are sent again later
+		// The server still ran the other commands. That is harmless, because they are sent again later.
+		r.fail(i, v.List[i])
 	}
 	r.fail(-1, v)
 	return true
@@ -134,7 +135,8 @@ func (k *trackingConn) store(s *driver.Store) {
 func (k *trackingConn) write(commands []byte, deadline time.Time) {
 	_ = k.conn.SetWriteDeadline(deadline)
 	if _, err := k.conn.Write(commands); err != nil {
-		_ = k.conn.Wire().Conn.Close() // we may have sent half a transaction; the reader fails the stores
+		// We may have sent half a transaction. Closing the socket makes the reading goroutine fail the stores.
+		_ = k.conn.Wire().Conn.Close()
 	}
 }
 
