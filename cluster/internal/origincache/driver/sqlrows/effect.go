@@ -66,7 +66,8 @@ func CheckType(w *origin.Write, hashes bool) error {
 	return nil
 }
 
-// PastDeadline returns the refusal for a write without a TTL to a row whose guessed expiration column is in the past.
+// PastDeadline returns the refusal for a write without a TTL to a row that has expired according to a guessed
+// expiration column; see Column.Guessed.
 func PastDeadline(column, table string) error {
 	return refuse("the row has a past %s, and the write has no lifetime; add `expires %[1]s` to the line if writes "+
 		"may replace such rows, or `expires no` if it is an ordinary column of the table %s", column, table)

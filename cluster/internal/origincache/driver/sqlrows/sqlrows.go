@@ -29,7 +29,8 @@ const maxBytes = 512 << 20
 
 var containers = map[string]rdb.Type{"list": rdb.TypeList, "set": rdb.TypeSet, "zset": rdb.TypeSortedSet}
 
-// Form holds an origin's as option, and in Most the row limit from its rows option.
+// Form holds the origin options that determine how rows become a value. As is the as option, and Most is the row limit
+// from the rows option.
 type Form struct {
 	As   string
 	Most int
