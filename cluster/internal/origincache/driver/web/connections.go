@@ -18,7 +18,8 @@ import (
 // resolved, the connections are kept.
 const (
 	lookupPeriod = 15 * time.Second
-	maxAge       = 10 * time.Minute // connections are then replaced anyway, since a proxy may hide the address
+	// maxAge is when connections are replaced even if the name resolves as before, since a proxy may hide the address.
+	maxAge = 10 * time.Minute
 )
 
 // network opens connections and resolves names. Tests replace it.
@@ -33,7 +34,7 @@ type connections struct {
 	began time.Time
 
 	mu      sync.Mutex
-	reached []endpoint // without duplicates, so bounded by the DNS answers within maxAge
+	reached []endpoint // endpoints connected to, without duplicates; bounded by the DNS answers within maxAge
 }
 
 // endpoint is a host name and an address that it resolved to.

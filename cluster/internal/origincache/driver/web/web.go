@@ -29,7 +29,7 @@ const (
 // webOrigin loads keys with GET from a web service, and changes them with PUT and DELETE.
 type webOrigin struct {
 	settings    config.Origin
-	path, query string // URL templates, with $1, $2, ...
+	path, query string // URL templates, with $1, $2, ... for the key's wildcard values
 	base        string // the URL before the path
 	headers     http.Header
 	network     network
@@ -44,7 +44,7 @@ type webOrigin struct {
 	// every load.
 	mu      sync.Mutex
 	more    sync.Cond // signaled when a load is queued or the origin is closed
-	waiting []load    // bounded by the node
+	waiting []load    // queued loads; the caller bounds their number
 	workers int
 	idle    int // workers waiting for a load
 }
