@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// maxSplits limits the results of Splits. It is enough for two timestamps and a number, separated by colons.
+// maxSplits limits the results of Splits. It is enough for a key made of two timestamps and a number, separated by
+// colons.
 const maxSplits = 32
 
 // Splits returns the possible wildcard values for a key that matches pattern. There are several if a value contains the

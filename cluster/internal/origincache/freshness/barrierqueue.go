@@ -5,16 +5,18 @@ import (
 	"time"
 )
 
-// BarrierQueue lets ORIGIN SYNC callers share one origin's barriers, as group commit shares an fsync. A barrier per
-// caller would put load on the database. A caller always waits for the next barrier, because the one in flight may have
-// started before the caller's commit, and so may miss it.
+// BarrierQueue lets ORIGIN SYNC callers share one origin's barriers, as group commit shares an fsync. A barrier waits
+// until all of the database's earlier changes have been reported; see Barriers. A barrier per caller would put load on
+// the database. A caller always waits for the next barrier, because the one in flight may have started before the
+// caller's commit, and so may miss it.
 type BarrierQueue struct {
 	inFlight, next []Caller
 }
 
 // Caller waits for a barrier.
 type Caller struct {
-	Until time.Duration // the queue may then drop the caller, so that callers don't pile up behind a slow barrier
+	// Until is when the queue may drop the caller, so that callers don't pile up behind a slow barrier.
+	Until time.Duration
 	Done  func(error)
 }
 

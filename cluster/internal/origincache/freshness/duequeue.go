@@ -8,7 +8,7 @@ import "container/list"
 // All keys in a queue have the same delay, so it is a FIFO and needs no heap. It holds each key at most once. Times are
 // in Unix milliseconds. Limit must be set, and a DueQueue must not be copied after first use.
 type DueQueue struct {
-	Limit int // bytes of memory
+	Limit int // maximum memory, in bytes
 
 	order  list.List // of DueKey
 	places map[string]*list.Element
@@ -26,7 +26,8 @@ type DueKey struct {
 // dueKeyBytes is the memory overhead of a queued DueKey, excluding its key.
 const dueKeyBytes = 128
 
-// Add adds a key, or replaces its entry. It returns false if there is no room for a new key.
+// Add adds a key, replacing any entry that it already has. If the queue is full, it returns false and the key is not
+// queued.
 func (q *DueQueue) Add(next DueKey) bool {
 	q.Remove(next.Key)
 	if q.bytes >= q.Limit {

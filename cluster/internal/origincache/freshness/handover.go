@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// Limits on a recording. Beyond them it is dropped, and a new leader keeps none of its origin's keys.
+// Limits on a recording; see Recordings. Beyond them the recording is dropped, and a new leader keeps none of that
+// origin's keys.
 const (
-	RecordingTime     = 15 * time.Second // after its last Record
+	RecordingTime     = 15 * time.Second // counted from the last call to Record
 	maxRecordingBytes = 4 << 20
 )
 
 const (
 	keyOverhead = 24 // bytes
-	maxTokens   = 16 // per recording; the oldest is dropped
+	maxTokens   = 16 // tokens per recording; the oldest is dropped
 )
 
 // Part identifies an origin's keys in the hash slots [First, End).
@@ -31,7 +32,8 @@ func (p Part) covers(other Part) bool {
 // Each shard actor has one Recordings. It is empty except during handovers.
 type Recordings struct{ all []*recording }
 
-// recording holds the keys of all notifications for a Part since its first token.
+// recording holds the keys of all notifications for a Part since its first Record call. Each call adds a token, which
+// identifies one handover attempt.
 type recording struct {
 	Part
 	tokens  []uint64

@@ -21,8 +21,8 @@ const (
 	Reasons // the number of reasons
 )
 
-// reasons holds the text shown to operators. Late and Failover need no cause because they have their own findings, and
-// Command needs no finding.
+// reasons holds the text shown to operators. A cause is only used in the finding (a diagnosed problem) about repeated
+// invalidations. Late and Failover have none because they have their own findings, and Command needs no finding.
 var reasons = [Reasons]struct{ name, cause string }{
 	Connect:  {"connect", "the connection that reports changes drops and reconnects"},
 	Schema:   {"schema", "a table's schema changes"},
@@ -43,7 +43,8 @@ func (r Reason) String() string { return reasons[r].name }
 // Cause describes the reason in a clause that can follow "because".
 func (r Reason) Cause() string { return reasons[r].cause }
 
-// A reason counts as repeating if it occurs repeats times within repeatWindow, until it has stopped for repeatPause.
+// A reason counts as repeating if its last repeats occurrences lie within repeatWindow, and the latest was less than
+// repeatPause ago.
 const (
 	repeats      = 5
 	repeatWindow = 30 * time.Minute

@@ -69,5 +69,6 @@ func (l *Lag) Behind(now time.Duration) (by time.Duration, late bool) {
 	if l.owes {
 		by = max(by, now-l.owed)
 	}
-	return by, l.expires(l.current, now) || l.expires(0, 2*l.took) // slow probes run back to back
+	// Slow probes run back to back, so a change can take two probes to be confirmed.
+	return by, l.expires(l.current, now) || l.expires(0, 2*l.took)
 }

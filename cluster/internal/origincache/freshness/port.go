@@ -7,7 +7,8 @@ import (
 	"duva/cluster/origin"
 )
 
-// Barriers is an origin.Origin that can tell when its follower has seen all changes up to a point in time.
+// Barriers is an origin.Origin that can tell when its follower has seen all changes up to a point in time. Such a wait
+// is called a barrier.
 //
 // Both methods return immediately, and are safe for concurrent use. They call done exactly once, from any goroutine,
 // and done must not block. They have no timeout, but fail if changes are not being reported, or stop being reported. A
@@ -56,7 +57,7 @@ type Handover interface {
 	Record(shard int, token uint64, done func())
 	// Prove runs on the leader. It passes done the patterns of the origins whose barriers complete within limit.
 	Prove(shard int, limit time.Duration, done func(patterns []string))
-	// Vouch delivers the result of a Prove that started after the Record with this token had finished.
+	// Vouch delivers the result of a Prove that started after the Record call with this token had finished.
 	Vouch(shard int, token uint64, patterns []string, done func())
 }
 
