@@ -13,8 +13,8 @@ import (
 	"duva/cluster/origin"
 )
 
-// patience is the timeout for retrying a write after its first Conflict. After that the write is refused, so that a
-// real conflict cannot block the queue.
+// patience is how long a write is retried after its first Conflict. After that the write is refused, so that a real
+// conflict cannot block the queue.
 const patience = 30 * time.Second
 
 // Unanswered is the error for an attempt that the service may still be running.
