@@ -116,7 +116,7 @@ func Interrupt(ctx context.Context, nc net.Conn) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { _ = nc.SetDeadline(Past) })
 }
 
-// Sleep waits for length. It returns false if ctx is canceled first.
+// Sleep waits for the given duration. It returns false if ctx is canceled first.
 func Sleep(ctx context.Context, length time.Duration) bool {
 	select {
 	case <-time.After(length):

@@ -168,7 +168,8 @@ func (c *RedisConn) Ask(args ...string) (resp.Value, error) {
 	return v, err
 }
 
-// Ping checks that the server is working. A permission error counts as success, since it also shows that.
+// Ping checks that the server is working. Only the error replies LOADING, MASTERDOWN and BUSY count as failures. Any
+// other, such as a permission error, still shows that the server is responding.
 func (c *RedisConn) Ping(deadline time.Time) error {
 	if err := c.Send(resp.AppendCommandString(c.Out[:0], "PING"), deadline); err != nil {
 		return err

@@ -106,7 +106,8 @@ func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (cha
 	return chain
 }
 
-// Expiry returns when pair, which came from Server, expires, or a CA in its chain if that is sooner.
+// Expiry returns the earliest expiry of the certificate in pair and of the CAs that it depends on. pair must come from
+// Server.
 func (f TLSFiles) Expiry(pair tls.Certificate) time.Time {
 	sent, _ := x509.ParseCertificates(slices.Concat(pair.Certificate[1:]...)) // clients reject a malformed chain anyway
 	roots, _ := f.readRoots()
