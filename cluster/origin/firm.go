@@ -3,8 +3,8 @@ package origin
 import "maps"
 
 // Firm tracks an origin's keys that have a hard TTL, meaning that they must not be served after they expire, even while
-// the origin is down. Examples are an ended session, or a reply with must-revalidate. Keys are identified by hash, and
-// times are in Unix milliseconds.
+// the origin is down. Examples are an expired login session, or a reply with must-revalidate. Keys are identified by
+// hash, and times are in Unix milliseconds.
 type Firm struct {
 	deadlines map[uint64]int64
 	limit     int
@@ -18,7 +18,7 @@ type Firm struct {
 // firmGraceMillis is how long a key stays in a Firm after it expires, so that the cache deletes the value first.
 const firmGraceMillis = 10_000
 
-// NewFirm returns a Firm for one of owners shard actors, which share the limit on keys equally.
+// NewFirm returns a Firm for one shard actor. owners is the number of actors, which share the limit on keys equally.
 func NewFirm(owners int) *Firm {
 	return &Firm{deadlines: map[uint64]int64{}, limit: 1 + maxKeys/owners}
 }

@@ -39,8 +39,9 @@ func (b *Backlog) overtake(arrived []*Owed) {
 	b.outdate(func(u *Owed) bool { return keys[string(u.Name)] })
 }
 
-// overtaken reports whether a newer write exists for the key of again, a retried write that the origin has just refused
-// in a batch ending at to. We can't tell from again.Number, because the retry renumbered it.
+// overtaken reports whether a newer write exists for again's key. again is a retried write that the origin has just
+// refused, in a batch whose last write has the number to. We can't tell from again.Number, because the retry renumbered
+// it.
 func (b *Backlog) overtaken(again *Owed, to uint64) bool {
 	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool { return !u.outdated && string(u.Name) == string(again.Name) })
 }

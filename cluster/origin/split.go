@@ -6,12 +6,13 @@ import (
 )
 
 // When a shard splits, each child takes over the unsent writes to its keys. They keep their numbers, but get a new
-// outbox name. The origin may already have some of them, and a store from the parent's leader may still be in flight.
-// So a child first closes the parent's outboxes, by adding the constant closed to their positions. A late store then
-// fails, and each child can still read how far the parent got.
+// outbox name, which is the name under which the origin counts the writes it has stored. That count is the outbox's
+// position. The origin may already have some of the writes, and a store from the parent's leader may still be in
+// flight. So a child first closes the parent's outboxes, by adding the constant closed to their positions. A late store
+// then fails, and each child can still read how far the parent got.
 //
-// The newest outbox is closed first. The parent's leader mistakes a closed outbox for a completed one, and must not be
-// able to move on to the next.
+// The newest outbox is closed first, because the parent's leader mistakes a closed outbox for a completed one, and must
+// not be able to move on to the next.
 
 // closed is greater than the position of any open outbox.
 const closed = 1 << 62
@@ -70,7 +71,7 @@ type closing struct {
 // Uncounted tells a new Sender that the origin doesn't track outbox positions, so there is nothing to close.
 func (s *Sender) Uncounted() { s.closing.open = nil }
 
-// endClosing is End for a store that closes an outbox.
+// endClosing handles the result of a store that closes an outbox, on behalf of End.
 func (s *Sender) endClosing(err error) Report {
 	c := s.closing
 	elsewhere, moved := errors.AsType[Elsewhere](err)

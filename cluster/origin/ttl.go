@@ -6,8 +6,8 @@ import (
 	"duva/config"
 )
 
-// Deadline returns when a loaded value expires in the cache, or 0 for never. line is the key's origin. seed shortens
-// the TTL by up to 10%, so that keys loaded together don't all expire together.
+// Deadline returns when a loaded value expires in the cache, or 0 for never. line is the key's origin. Unless the time
+// must be exact, seed shortens the TTL by up to 10%, so that keys loaded together don't all expire together.
 func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	ttl := f.TTL
 	switch {
