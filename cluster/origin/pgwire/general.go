@@ -2,7 +2,7 @@ package pgwire
 
 import "slices"
 
-// Query is the Talk for an arbitrary statement. Its results are in text format.
+// Query is the Talk (request-response exchange) for an arbitrary statement. Its results are in text format.
 type Query struct {
 	SQL  string
 	Args []Arg

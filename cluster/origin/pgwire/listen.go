@@ -34,9 +34,9 @@ var settingsOfOutput = map[string][]string{
 	"byteaout":        {"bytea_output"},
 }
 
-// Listen is the Talk that runs LISTEN, and then reads notifications. If the origin has a table, its trigger must exist.
-// The caller sends AppendCheck periodically, because a migration can replace the table or drop the trigger without a
-// notification.
+// Listen is the Talk (request-response exchange) that runs LISTEN and, if the origin has a table, checks that its
+// trigger exists. Notices then reads the notifications. A migration can replace the table or drop the trigger without a
+// notification, which a caller can detect by sending AppendCheck again.
 type Listen struct {
 	Err error // why there will be no notifications
 	Gap error // why some changes send no notification

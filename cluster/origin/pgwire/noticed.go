@@ -2,7 +2,7 @@ package pgwire
 
 import "duva/cluster/internal/binreader"
 
-// Noticed wraps a Talk, and collects the DETAIL field of each notice from the server.
+// Noticed wraps a Talk (request-response exchange), and collects the DETAIL field of each notice from the server.
 type Noticed struct {
 	Talk
 	Details []string

@@ -45,7 +45,7 @@ func (r *row) renews() bool {
 // expired returns the SQL condition that the row aliased t has expired.
 func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= now())" }
 
-// returning returns a RETURNING clause, whose column differs says whether the cache must read the row back. A hash
+// returning returns a RETURNING clause, whose column "differs" says whether the cache must read the row back. A hash
 // always must, because it holds all columns, and types and triggers may have changed them. A JSON object stays as
 // written, unless its row has an expiration time.
 func (r *row) returning() string {
@@ -88,7 +88,8 @@ func (r *row) outcome(broken string, steps, same []string) string {
 }
 
 // del returns the statement that deletes a row, with further appended to its WHERE clause. The statement fails if the
-// row survives, except for a table with rules, which may replace the deletion and don't work inside WITH.
+// row survives. A table with rules gets no such check, because rules may replace the deletion and don't work inside
+// WITH.
 func (t *table) del(further string) string {
 	del := "DELETE FROM " + t.path + " t" + t.where() + further
 	if t.ruled {

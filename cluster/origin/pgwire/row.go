@@ -14,7 +14,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// row is the effect of a write on its key's row. Writes with the same form share a prepared statement.
+// row is the effect of a write on its key's row. Writes with the same form (see row.form) share a prepared statement.
 type row struct {
 	table *table
 	hash  bool

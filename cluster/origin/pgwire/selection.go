@@ -20,7 +20,8 @@ func (t *table) restrict(s *Source) error {
 	if s.Expires != "" && s.Expires != "no" && !slices.Contains(names, s.Expires) {
 		names = append(names, s.Expires)
 	}
-	for _, f := range t.key { // otherwise a row of only NULLs would be an empty, missing hash
+	// Without its key columns, a row of only NULLs would be an empty hash, which counts as a missing key.
+	for _, f := range t.key {
 		if s.Write && !slices.Contains(names, f.plain) {
 			return refuse("writes need the primary key in the option columns: add %s", f.plain)
 		}

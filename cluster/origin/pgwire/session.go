@@ -9,12 +9,12 @@ const sessionQuery = `SELECT pg_backend_pid(), pg_is_in_recovery(), current_sett
 current_database() || ' at the server started ' || (to_json(pg_postmaster_start_time() AT TIME ZONE 'UTC') #>> '{}')`
 
 // watchClient makes the server cancel a statement whose client has disconnected, even while it waits for a lock. That
-// needs PostgreSQL 14, which only supports it on Linux.
+// needs PostgreSQL 14 or later, and we only set it on Linux, because version 14 rejects it elsewhere.
 const watchClient = `SELECT set_config('client_connection_check_interval', '1s', false)
 WHERE current_setting('client_connection_check_interval', true) = '0' AND version() LIKE '%linux%'`
 
-// Session is the Talk that finds out what kind of server a connection has reached. It runs after Login. If the session
-// is direct, it also runs watchClient.
+// Session is the Talk (request-response exchange) that finds out what kind of server a connection has reached. It runs
+// after Login. If there is no pooler in between (see Direct), it also runs watchClient.
 type Session struct {
 	Login *Login
 

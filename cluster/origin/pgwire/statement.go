@@ -14,7 +14,7 @@ type statement struct {
 
 	described description
 	params    []bool // whether each parameter is sent in binary
-	columns   []bool // whether each result column is
+	columns   []bool // whether each result column is sent in binary
 }
 
 // description is the server's reply to Describe: a statement's parameter types and columns.
@@ -70,7 +70,7 @@ func (s *statement) appendArgs(args []Arg, values ...[]byte) []Arg {
 // different session, so a pipeline never relies on an earlier pipeline's unnamed statement.
 type pipeline struct {
 	unnamed *statement   // the current unnamed statement
-	named   []*statement // parsed by this pipeline, unless the server skips them after an error
+	named   []*statement // statements that this pipeline parses, unless the server skips them after an error
 }
 
 // execute appends the requests that run s. rows limits the result, unless it is 0.
