@@ -80,8 +80,8 @@ func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
 }
 
-// isOn parses a boolean. libpq only accepts 1, which would make "true" mean off, so we accept some words too.
-// Everything else means off, so we can't use the wider set that Redis URLs accept.
+// isOn parses a boolean. libpq only accepts 1, which would make "true" mean off, so we accept some words too. As in
+// libpq, any other value means off. That is why this is not outbound.IsYes, which accepts more values for Redis URLs.
 func isOn(value string) bool {
 	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }

@@ -18,8 +18,8 @@ var pastedScheme = regexp.MustCompile(`^(?i)(jdbc:)?(?:(postgres|postgresql|post
 //
 //	jdbc:mysql://db/shop?user=app&useSSL=true&autoReconnect=true    mysql://db/shop?user=app&sslmode=require
 //
-// It leaves a URL unchanged if they already accept it, or if its scheme is unknown. Unknown parameters are kept, so
-// that parsing rejects them. If several parameters configure TLS, the strictest one wins.
+// It leaves a URL unchanged if one of those functions already accepts it, or if its scheme is unknown. Unknown
+// parameters are kept, so that parsing rejects them. If several parameters configure TLS, the strictest one wins.
 func Translate(text string) (string, error) {
 	scheme, rest, found := strings.Cut(text, "://")
 	match := pastedScheme.FindStringSubmatch(scheme)
@@ -204,7 +204,8 @@ func (t *translation) settleTLS() {
 	case t.ssl, isOn(v["requiressl"]):
 		t.mode = stricter(t.mode, "require")
 	}
-	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) { // Parse rejects the rest
+	// Leave an invalid sslmode alone, so that Parse rejects it.
+	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) {
 		v["sslmode"] = stricter(own, t.mode)
 	}
 }
