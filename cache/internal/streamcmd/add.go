@@ -11,7 +11,7 @@ import (
 	"duva/resp"
 )
 
-// The commands that add and remove entries.
+// This file implements the commands that add and remove entries.
 
 const (
 	errStreamID     = "ERR Invalid stream ID specified as stream command argument"

@@ -16,8 +16,8 @@ type Call struct {
 	Legacy   bool // the call is from a log entry below level 4, and must behave as it did then
 
 	MostPending int64 // limits a stream's pending entries, across all groups
-	Bounded     bool  // Keyspace.Takes can fail
-	Rations     bool  // XREADGROUP then delivers fewer entries; below level 9, it fails instead
+	Bounded     bool  // the call has a memory budget, so Keyspace.Takes can fail
+	Rations     bool  // from level 9 on, XREADGROUP delivers what fits in that budget instead of failing
 
 	Effects *replicacmd.Writer // receives the effects for Redis replicas; nil if there is no need
 
@@ -32,7 +32,7 @@ type Keyspace interface {
 	// Memory returns the scratch memory for a key. It caches positions in streams, so each owner of keys has its own.
 	Memory(key int) *stream.Memory
 
-	// Below is the same as cache.Call.Below.
+	// Below reports whether the call comes from a log entry with a lower feature level than the given one.
 	Below(level int) bool
 
 	// Labor signals that the call did more work than its arguments suggest, so that it is timed for SLOWLOG.

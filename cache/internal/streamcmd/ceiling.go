@@ -30,7 +30,7 @@ func (c *Call) needPending(o *openedStream, n int64) bool {
 const (
 	deliveredBytes = 64  // per pending entry, in its group's and its consumer's lists
 	workingBytes   = 96  // per entry, for its id and its reply
-	resizedBytes   = 640 // with CLAIM, also covers growing blocks, whose old cells stay until the command ends
+	resizedBytes   = 640 // like workingBytes, plus the old cells of growing blocks, which stay until the command ends
 )
 
 // needDelivery is like needPending, for the new entries that XREADGROUP would deliver with this count. Without Rations,
@@ -54,8 +54,8 @@ func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 	return c.needPending(g.openedStream, min(limit, g.Count(first, stream.MaxID)))
 }
 
-// ration returns how many entries XREADGROUP may deliver. If a consumer were rejected, it would keep asking for the
-// same backlog, so it gets the entries that fit now, and the rest on its next call.
+// ration returns how many entries XREADGROUP may deliver within its memory budget. If a consumer were rejected, it
+// would keep asking for the same backlog, so it gets the entries that fit now, and the rest on its next call.
 func (c *Call) ration(o *reading) int64 {
 	if !c.Bounded || !c.Rations || o.silent && !o.claims {
 		return math.MaxInt64

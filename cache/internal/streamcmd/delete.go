@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// The commands that delete entries while taking their consumer groups into account.
+// This file implements the commands that delete entries while taking their consumer groups into account.
 
 const (
 	errIDCount    = "ERR Number of IDs must be a positive integer"

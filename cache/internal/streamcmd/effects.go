@@ -28,7 +28,7 @@ func (c *Call) sendEntry(id stream.ID, fields [][]byte, m *message) {
 	}
 }
 
-// sendExtended replicates a command verbatim that only Redis supports.
+// sendExtended replicates the current command verbatim. It is for commands that Redis supports but Valkey doesn't.
 func (c *Call) sendExtended() {
 	if c.Effects != nil && c.Effects.Sink.UseExtendedStreams() {
 		c.Effects.Command(c.Args)

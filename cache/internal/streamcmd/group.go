@@ -8,7 +8,8 @@ import (
 	"duva/cache/stream"
 )
 
-// Consumer groups. As in Redis, changes to a stream's groups are invisible to clients that watch the stream.
+// This file implements consumer groups. As in Redis, changes to a stream's groups are invisible to clients that watch
+// the stream.
 
 const (
 	errBusyGroup   = "BUSYGROUP Consumer Group name already exists"

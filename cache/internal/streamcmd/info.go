@@ -153,8 +153,8 @@ func XInfoStream(c *Call) {
 	}
 }
 
-// exactRadixLevel is the first level at which radix-tree-nodes is exact even for a very long stream. Older entries must
-// keep the estimate, because a script may have stored it.
+// exactRadixLevel is the first feature level at which radix-tree-nodes is exact even for a very long stream. Older
+// entries must keep the estimate, because a script may have stored it.
 const exactRadixLevel = 11
 
 // radixNodes returns the radix-tree-nodes field, which describes a structure that only Redis has.

@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// The commands for entries that have been delivered but not acknowledged.
+// This file implements the commands for entries that have been delivered but not acknowledged.
 
 const (
 	errClaimIdle     = "ERR Invalid min-idle-time argument for XCLAIM"

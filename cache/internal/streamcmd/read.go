@@ -9,7 +9,7 @@ import (
 	"duva/resp"
 )
 
-// The commands that return entries.
+// This file implements the commands that return entries.
 
 func XLen(c *Call) {
 	if st, _, ok := c.read(0); ok {
