@@ -34,7 +34,8 @@ type ledger struct {
 	beforeNative int64 // the bytes that were left when the native function started
 }
 
-// mark is the number of the last walk that visited an object. A script runs out of steps long before it overflows.
+// mark is the number of the last walk that visited an object. A script runs out of steps long before this number could
+// overflow.
 type mark uint16
 
 // unseen marks a new string. Strings with mark 0 are constants, which are shared between states, so no walk modifies
