@@ -104,7 +104,7 @@ func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 	out.Int(seconds)
 }
 
-// listenersLevel is the first level at which a script's Conditions cover all of its Needs.
+// listenersLevel is the first feature level at which a script's Conditions cover all of its Needs.
 const listenersLevel = 7
 
 // hasPrefetchedState reports whether the script is logged, and its Conditions contain all the server state it uses.

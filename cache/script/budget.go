@@ -8,10 +8,10 @@ import (
 // limits is every script's budget. It is the same on all nodes, so a runaway script stops at the same point everywhere.
 var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 
-// liveLevel is the first level at which scripts run with lua.Limits.Live.
+// liveLevel is the first feature level at which scripts run with lua.Limits.Live.
 const liveLevel = 5
 
-// portableLevel is the first level at which scripts run with lua.Limits.Portable.
+// portableLevel is the first feature level at which scripts run with lua.Limits.Portable.
 const portableLevel = 7
 
 // budget returns the limits for the running script.
@@ -29,7 +29,7 @@ func (e *Engine) budget() lua.Limits {
 // stepWork is how much command work counts as one Lua step, before the discount.
 const stepWork cache.Work = 32
 
-// discountLevel is the first level at which most commands are charged for only a third of their work. A loop of
+// discountLevel is the first feature level at which most commands are charged for only a third of their work. A loop of
 // expensive commands then runs about as long as a loop of cheap ones, whose time is mostly call overhead.
 //
 // Prices must never rise, because that would abort scripts that currently finish.

@@ -190,7 +190,7 @@ func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 	}
 }
 
-// countingLevel is the first level on which PUBLISH in a script counts subscribers.
+// countingLevel is the first feature level at which PUBLISH in a script counts subscribers.
 const countingLevel = 5
 
 // receivers returns how many subscribers a message will reach, or 0 if the script doesn't use that number.

@@ -171,8 +171,8 @@ func (e *Engine) count(cmd *cache.Command, outcome Outcome) {
 	}
 }
 
-// check returns the error for a command that the script may not run on any keys, or "". It checks in the same order as
-// Redis.
+// check returns the error for a command that the script may not run, or "". It checks in the same order as Redis.
+// Whether the command's keys are available is checked later, by do.
 func (e *Engine) check(cmd *cache.Command, args [][]byte) (errText string) {
 	switch {
 	case !cmd.AllowsArity(len(args)):
@@ -241,7 +241,8 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (errText string) {
 	return e.perform(cmd, args)
 }
 
-// perform runs a command against the engine's space. Unlike do, it does not divert to a scout or trial.
+// perform runs a command against the engine's space. Unlike do, it never diverts the command to a dry run (a scout or
+// trial).
 func (e *Engine) perform(cmd *cache.Command, args [][]byte) (errText string) {
 	treatment := &e.treatments[cmd.ID]
 	if treatment.own != nil {

@@ -217,11 +217,11 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	return g
 }
 
-// behindLevel is the first level at which scripts cannot flush write-behind keys. The leader cannot predict such a
-// flush, so the next writes in the log would compute their results from missing keys.
+// behindLevel is the first feature level at which scripts cannot flush write-behind keys. The leader cannot predict
+// such a flush, so the next writes in the log would compute their results from missing keys.
 const behindLevel = 5
 
-// followedLevel is the first level at which all nodes honor Conditions.Followed.
+// followedLevel is the first feature level at which all nodes honor Conditions.Followed.
 const followedLevel = 6
 
 // checkOrigins returns an error if a write would bypass an origin, or needs a value that was not loaded. Otherwise it
@@ -256,8 +256,8 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	return e.checkPatterns(c)
 }
 
-// patternsLevel is the first level at which SORT's BY and GET patterns cannot refer to an origin key that was never
-// loaded.
+// patternsLevel is the first feature level at which SORT's BY and GET patterns cannot refer to an origin key that was
+// never loaded.
 const patternsLevel = 6
 
 // checkPatterns returns the error for a SORT that breaks the rule of patternsLevel, or "". If the call has a Rehearsal,

@@ -36,7 +36,8 @@ var deterministicCommands = map[string]deterministicCommand{
 	"memory|survey":         func(e *Engine, _ *cache.Call) { e.reply.Error("ERR " + errNondeterministic) },
 }
 
-// pagedLevel is the first level at which package cache itself pages a script's scans identically on all replicas.
+// pagedLevel is the first feature level at which package cache itself pages a script's scans identically on all
+// replicas.
 const pagedLevel = 5
 
 // paged returns a command that relies on package cache to be deterministic. Below pagedLevel, it calls earlier instead.
@@ -260,7 +261,8 @@ func deterministicUsage(e *Engine, c *cache.Call) {
 	portrayed(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
 }
 
-// sampledLevel is the first level on which MEMORY USAGE and OBJECT ENCODING read only a sample of a large value.
+// sampledLevel is the first feature level at which MEMORY USAGE and OBJECT ENCODING read only a sample of a large
+// value.
 const sampledLevel = 6
 
 // minSamples is the sample size, unless the SAMPLES option asks for more.

@@ -14,7 +14,7 @@ type facts struct {
 	store *Store
 	loops bool
 
-	behaviors behaviors   // of the Lua code, and of the commands whose names are constants
+	behaviors behaviors   // behaviors of the Lua code, and of the commands that it names with constants
 	named     lua.Operand // command names that come from KEYS or ARGV
 	queries   []query
 	sorts     []query

@@ -50,8 +50,8 @@ func (e *Engine) beginGrowth() {
 	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
 	g.bound = usable // for the error message
-	// A reply longer than maxReply aborts the script. The limit is above the script's remaining room, so a replica that
-	// copies less of the reply aborts too.
+	// A reply longer than maxReply aborts the script. Such a reply is also larger than the script's remaining room, so
+	// a replica that copies less of the reply aborts the script too.
 	maxReply := limits.Bytes
 	g.peakRoom, g.reported = g.Room(), 0
 	if g.peakRoom != 0 {

@@ -6,8 +6,8 @@ import (
 	"duva/cache/lua"
 )
 
-// instanceLevel is the first level at which a library's top-level code is not charged to a function's budget. Below it,
-// the top-level code runs before every call.
+// instanceLevel is the first feature level at which a library's top-level code is not charged to a function's budget.
+// Below it, the top-level code runs before every call.
 const instanceLevel = 6
 
 // instanceBytes limits an engine's cache of instances. When it is exceeded, all but the newest are dropped.

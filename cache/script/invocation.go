@@ -10,7 +10,7 @@ import (
 // Invocation holds per-call state for a script that has Conditions, or whose commands must be tracked, traced or
 // audited. Other calls don't need one; see [Script.Row].
 //
-// It belongs to the owner of the cache.Call that uses its row.
+// A row is the *cache.Command that a cache.Call runs. An Invocation belongs to the owner of the call that uses its row.
 type Invocation struct {
 	Script     *Script
 	Conditions Conditions
@@ -25,7 +25,7 @@ type Invocation struct {
 
 	traced int // bytes in Trace
 	row    cache.Command
-	shared *cache.Command // the row that row was copied from
+	shared *cache.Command // the script's own row, of which the row field is a copy
 }
 
 // Traced is a command that a script has run.

@@ -39,8 +39,8 @@ func (s *Script) SortPatterns(args [][]byte) (words []string) {
 	return words
 }
 
-// taggedSortLevel is the first level at which a sharded cluster allows SORT patterns that stay in the sorted key's
-// slot.
+// taggedSortLevel is the first feature level at which a sharded cluster allows SORT patterns that stay in the sorted
+// key's slot.
 const taggedSortLevel = 10
 
 // deniedPatterns returns the option of a SORT that the script cannot use in a sharded cluster, or "".

@@ -26,8 +26,8 @@ func NewSource(text []byte) *Source {
 // Text returns the text.
 func (s *Source) Text() string { return s.text.Value() }
 
-// Row returns a variant of the row of, one of Commands, that runs this source. Args[1] of its calls must come from
-// LoggedBeside.
+// Row returns a copy of a command definition from Commands, bound so that it runs this source. Args[1] of its calls
+// must come from LoggedBeside.
 func (s *Source) Row(of *cache.Command) *cache.Command {
 	place := &s.rows[indexOf(of)]
 	if place.Load() == nil {

@@ -20,7 +20,7 @@ import (
 // This file has the rules for one part. A part replies with a report of what the script did, followed by the script's
 // result. A Sweep merges these into the client's reply.
 
-// sweepLevel is the first level with sweeps.
+// sweepLevel is the first feature level with sweeps.
 const sweepLevel = 10
 
 const sweepAnchor = "\x7fsweep"
@@ -52,9 +52,10 @@ type sweepPart struct {
 	forecast bool
 	blank    []byte // for a forecast, the text of Sweep.blank
 
-	// single is set when forecasting a SingleSweep, which fails only if both flags below are set.
+	// single is set when forecasting a SingleSweep. A split only breaks such a script if it needs a slot and either
+	// uses keys outside the home shard or breaks a rule.
 	single    *cache.Layout
-	needsSlot bool // a command was one for which needsSlot returns true
+	needsSlot bool // the script ran a command that can't be split across shards; see func needsSlot
 	spread    bool // the script found or used a key outside the home shard
 
 	patterns [][]byte // the patterns scanned so far
@@ -184,7 +185,7 @@ func (e *Engine) endSweep(results []lua.Value, failed bool) (errText string) {
 		p.errText = cmp.Or(p.errText, errSweepCursor)
 	}
 	if p.single != nil {
-		if e.mayStray && p.needsSlot && (p.spread || p.errText != "") { // cursors end with their SingleSweep
+		if e.mayStray && p.needsSlot && (p.spread || p.errText != "") { // a cursor can't outlive its SingleSweep
 			e.stray()
 		}
 		return ""

@@ -8,10 +8,11 @@ import (
 	"duva/resp"
 )
 
-// This file has the shard's side of the requests that a SingleSweep sends. A client that forges their anchors only
-// gains the ability to scan one shard, with its usual permissions.
+// This file has the shard's side of the requests that a SingleSweep sends. The prefix of a request's anchor (the key
+// that routes it; see anchor.go) says what the script may do. A client that forges such an anchor only gains the
+// ability to scan one shard, with its usual permissions.
 
-// singleSweepLevel is the first level on which these anchors have an effect.
+// singleSweepLevel is the first feature level at which these anchors have an effect.
 const singleSweepLevel = 11
 
 // Anchor prefixes. Each is followed by a hash tag.

@@ -56,8 +56,8 @@ func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 func (s *Sweep) Wrote() bool { return s.wrote }
 
 // OnlyScanned reports whether no part used a key, although the result may depend on the scans. The script was then not
-// a sweep, and had no effect. The caller should run it unmodified, which gives the exact result if seesAll is true, and
-// an error otherwise.
+// a sweep, and had no effect. The caller should run it unmodified, which gives the exact result if such a run sees all
+// keys (seesAll), and an error otherwise.
 func (s *Sweep) OnlyScanned(seesAll bool) bool {
 	switch {
 	case s.used:

@@ -7,8 +7,8 @@ import (
 	"duva/resp"
 )
 
-// sweptKey is what a sweep knows about a key from its shard. It is kept small, because a sweep may hold several hundred
-// thousand.
+// sweptKey is what a SingleSweep has learned about a key from the key's shard, for use in its trials (dry runs on a
+// private keyspace). It is kept small, because a sweep may hold several hundred thousand.
 type sweptKey struct {
 	name          string
 	*keyContent         // nil until the key has been read
@@ -25,7 +25,7 @@ type sweptKey struct {
 type keyContent struct {
 	kind     string // the reply to TYPE
 	deadline int64  // the reply to PEXPIRETIME
-	content  []byte // the DUMP at wholeContent, otherwise the answers to questions in RESP
+	content  []byte // the DUMP if known is wholeContent, otherwise the answers in RESP; see sweep_questions.go
 	bytes    int64  // how much of SingleSweep.held is for content
 }
 

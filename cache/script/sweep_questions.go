@@ -10,8 +10,9 @@ import (
 	"duva/resp"
 )
 
-// A trial avoids copying a large value for a command that needs only a small part of it. Instead, it sends the shard a
-// question: a read from which the command's reply can be derived.
+// A trial (a dry run of a SingleSweep) avoids copying a large value for a command that needs only a small part of it.
+// Instead, it puts a dummy value (a stand-in) in the key's place, and sends the shard a question: a read from which the
+// command's reply can be derived.
 //
 //	HGET k f     ->   HGET k f
 //	SREM k a b   ->   SISMEMBER k a, SISMEMBER k b
@@ -20,8 +21,8 @@ import (
 // prefix of that list. Like a DUMP, a key's answers describe a single instant. Any reply that they cannot determine
 // exactly needs wholeContent.
 
-// The whole value is copied if a max limit is exceeded, or if the value is small, because questions would then cost
-// more.
+// The whole value is copied instead if one of the first four limits is exceeded. It is also copied if it is within the
+// last two, because questions about a small value would cost more than the copy.
 const (
 	maxQuestions      = 32 // the bits of a questionSet
 	maxQuestionBytes  = 1024
@@ -156,7 +157,7 @@ func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (as
 	switch kind := kindOfReads[read]; {
 	case kind == "", s.engine.reply.Proto == 3:
 		return 0, wholeContent
-	case !k.listed: // probably an index, which would get one question per listed key
+	case !k.listed: // no scan returned it; it probably indexes the scanned keys, and would need a question for each
 		return 0, wholeContent
 	case k.hasStandIn() && k.kind != kind && kind == "string":
 		return 0, wholeContent

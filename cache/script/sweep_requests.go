@@ -10,9 +10,9 @@ import (
 	"duva/resp"
 )
 
-// A SingleSweep sends its requests to shards as anchored scripts. That way they wait for a leader, are forwarded and
-// are logged like any other script, and they can select a database. Every request handles a shard that has split since
-// the request was planned.
+// A SingleSweep sends its requests to shards as scripts, each with an anchor key that routes it; see anchor.go. That
+// way they wait for a leader, are forwarded and are logged like any other script, and they can select a database. Every
+// request handles a shard that has split since the request was planned.
 
 // Estimates of a sweep's memory use.
 const (
@@ -260,8 +260,8 @@ func (t *trial) sameGroup(a, b *sweptKey) bool {
 	return a.db == b.db && max(first.needs, second.needs) == existence && first.writes.equal(second.writes)
 }
 
-// Privileged reports whether the pending parts run with all permissions, which they can because the trial checks the
-// user's.
+// Privileged reports whether the pending parts run with all permissions. That is safe because the trial checks the
+// user's permissions.
 func (s *SingleSweep) Privileged() bool { return len(s.requests) > 0 && s.requests[0].kind != runCall }
 
 // Part returns the i-th pending command, or nil if there is none that can run concurrently with those before it.

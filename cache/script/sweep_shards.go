@@ -7,9 +7,9 @@ import (
 	"duva/resp"
 )
 
-// This file decides whether a SingleSweep may run its script once per shard. Trials can only show that for the current
-// shards: after a split, a safety check in the script would apply to each child separately. So each part is pinned to
-// the end slot of the shard that was tried, and a shard that has split since refuses it.
+// This file decides whether a SingleSweep may run its script once per shard. Trials (dry runs) can only show that for
+// the current shards: after a split, a safety check in the script would apply to each child separately. So each part is
+// pinned to the end slot of the shard that was tried, and a shard that has split since refuses it.
 
 const errSweepSplit = "TRYAGAIN a shard has split, and the script would have another result in its parts"
 

@@ -10,7 +10,8 @@ import (
 	"duva/resp"
 )
 
-// From level 11 on, a sweep can run its script on one node and send only the commands to the shards:
+// From level 11 on, a sweep (a script without KEYS that scans; see sweep.go) can run its script on one node and send
+// only the commands to the shards:
 //
 //  1. A trial (a dry run) executes the script on the client's node, and records which lists and keys were missing.
 //  2. The shards supply them, and step 1 repeats until nothing is missing.
@@ -26,8 +27,8 @@ const (
 // entries.
 const manyWrites = 10_000
 
-// A purge (see lua.IsPurge) needs no trial. Listing its keys saves the replicas a scan, but pays off only for a few
-// keys.
+// A purge, which only scans and deletes (see lua.IsPurge), needs no trial. Listing its keys saves the replicas a scan,
+// but pays off only for a few keys.
 const (
 	maxPurgeRoom = 32 << 10 // per shard's list, about 200 keys; above this, the script runs once per shard
 	maxPurgeText = 4 << 10  // longer scripts aren't treated as purges, because every call parses the source

@@ -1,6 +1,7 @@
 package script
 
-// strategy is how a SingleSweep is finally executed. .docs/dev/architecture.md has a table of when each one is used.
+// strategy is how a SingleSweep is finally executed, after its trials (dry runs). .docs/dev/architecture.md has a table
+// of when each strategy is used.
 type strategy uint8
 
 const (
