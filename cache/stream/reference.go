@@ -74,8 +74,8 @@ func (s *Stream) Discard(id ID, how References) Outcome {
 }
 
 // TrimWith is like Trim, but treats the groups' references as specified by how. An entry that must be kept doesn't
-// protect the entries after it, and it counts toward Trim.Length. As in Redis, Trim.Nodes only spares partial nodes
-// with KeepReferences. lookups is the number of times that an entry was looked up in a group.
+// protect the entries after it, and it counts toward Trim.Length. As in Redis, Trim.Nodes restricts the trim to whole
+// nodes only if how is KeepReferences. lookups is the number of times that an entry was looked up in a group.
 func (s *Stream) TrimWith(t Trim, how References) (removed int64, lookups int) {
 	return s.TrimEach(t, how, func([]ID) {})
 }
