@@ -95,7 +95,8 @@ func (t *Container) Settle() []byte {
 
 // MoveTo moves a large container to another store, which must use the same hash functions and annex settings. It
 // returns the annex that was handed over to that store, or nil if it copied the blocks. It has to copy if the container
-// has no annex, has views, or has drafts. Only the caller knows about drafts, so it passes that in.
+// has no annex, has views (read-only snapshots), or has drafts (unpublished changes). Only the caller knows about
+// drafts, so it passes that in.
 func (t *Container) MoveTo(to *Store, drafts bool) (annex Memory) {
 	from, old := t.s, t.annex
 	switch {

@@ -1,7 +1,8 @@
 package types
 
 // Compressor lets a store's memories keep the leaves of lists and hashes compressed. For such a leaf, Memory.At returns
-// a read-only decoded copy. The leaf keeps its number, so views and drafts are unaffected.
+// a read-only decoded copy. The leaf keeps its number, so the container's views (read-only snapshots) and drafts
+// (unpublished changes) are unaffected.
 type Compressor interface {
 	// Measure returns a block's sizes without decoding it. It returns zeros for an uncompressed (raw) block.
 	Measure(m Memory, block uint32) (used, raw, stored int)

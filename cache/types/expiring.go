@@ -179,7 +179,7 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 }
 
 // Append is like Set, for a field without a deadline. If many fields arrive in order, it is faster and doesn't resize
-// any blocks. Fields must be called after the last Append.
+// any blocks. The Fields method must be called after the last Append.
 func (h *ExpiringHash) Append(field, value []byte) {
 	e := append(appendDeadline(h.s.pairEntry(field, nil), 0), value...)
 	if h.s.scratch = e; h.summed || !h.append(uint64(h.s.hash(field)), field, e) {
@@ -238,7 +238,8 @@ func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
 	}
 }
 
-// findIndexed finds a field's index entry. The entry's name is short, unless another entry has the same key.
+// findIndexed finds a field's index entry. The entry is normally named by short, the lower 2 bytes of the hash. If
+// another entry has the same key, the name may be followed by the field.
 func (h *ExpiringHash) findIndexed(p *path, k uint64, short, field []byte) {
 	if h.find(p, k, short) {
 		if b, next := h.at(p[0].block), p[0].i+1; next < count(b) && key(b, h.width, next) != k {

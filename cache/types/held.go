@@ -1,7 +1,8 @@
 package types
 
-// Hold makes a container's old blocks count toward [Store.Held] until t is released. t must be a new view of a large
-// container. Views share old blocks, so the blocks of the container's other views count during that time too.
+// Hold makes a container's old blocks count toward [Store.Held] until t is released. t must be a new view (a read-only
+// snapshot) of a large container. Views share old blocks, so the blocks of the container's other views count during
+// that time too.
 func (t *Container) Hold() {
 	t.view.holds = true
 	t.view.history.addHolders(t.s, 1)
