@@ -12,7 +12,7 @@ import (
 // The proposer only forecasts the minimum that a command or transaction will add. That lets it reject a transaction
 // before any part of it runs, and reject a command below level.Budget, where replicas don't measure commands.
 
-// setBound sets the next entry's bound when it meets the first write that needs one.
+// setBound sets the next entry's bound if c is the entry's first write that needs one.
 func (p *Pipeline) setBound(c *cache.Call) {
 	f := &p.filling
 	if f.bound != 0 || !c.Amplifies() || p.Terms.Level < level.Bounds {
@@ -59,8 +59,9 @@ func (p *Pipeline) forecast(c *cache.Call, earlier *cache.Tally) (adds int64) {
 	return adds
 }
 
-// grows adds the expected growth of a command or transaction, and reports whether the entry must end after it. If so,
-// the next entry waits for this one, because its bound depends on how much memory is left afterwards.
+// grows adds the expected growth of a command or transaction to the entry's total, and reports whether the entry must
+// end after it. If so, the next entry waits for this one, because its bound depends on how much memory is left
+// afterwards.
 func (f *filling) grows(adds int64) (long bool) {
 	f.adds += adds
 	return adds > 0 && f.adds > f.room()/16

@@ -20,10 +20,10 @@ type allowance struct {
 
 	bytes    int64 // how many more bytes of arguments the entry may take
 	headroom int64 // like bytes, but assuming that every admitted write grows by its full estimate
-	reach    int64 // how many bytes a write could get by waiting
+	reach    int64 // how many bytes a write could get by waiting for evictions
 	limit    int64 // a value of this size would not fit on one of the replicas
 	ahead    int64 // total estimate.content of the writes that are admitted but not yet applied
-	settled  bool  // there are no such writes, so reach is exact
+	settled  bool  // every admitted write has been applied, so reach is exact
 
 	entry   balance  // totals for the entry being built
 	last    estimate // estimate for the last admitted write
@@ -42,8 +42,10 @@ const (
 	learnedRows = 256
 	maxCopied   = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
 	// Writes get an OOM error after this long without progress, for example because other shards have no leader.
-	maxStuck    = 5 * time.Second
-	freedAtOnce = 64 // cache.Space.Free slices per entry: about 6 ms, for 32 MB of deleted containers
+	maxStuck = 5 * time.Second
+	// freedAtOnce limits the calls to cache.Space.Free after an entry. They take about 6 ms, and free 32 MB of deleted
+	// containers.
+	freedAtOnce = 64
 )
 
 // Memory tracks how a log affects the memory usage of its replicas.
@@ -53,7 +55,7 @@ type Memory struct {
 	Asked    int64 // the size of the writes' arguments when Target was set
 	Evicting bool  // an eviction request is in flight; the owner clears this when it completes the request
 
-	opened   balance       // for the entry being applied, if this Pipeline proposed it
+	opened   balance       // totals for the entry being applied, if this Pipeline proposed it
 	growing  int64         // bytes that the entry being applied has added so far
 	stuck    time.Duration // when writes began to wait with nothing being admitted or evicted, or 0
 	peakFree int64         // the peak free memory on the fullest node since then
@@ -112,7 +114,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 }
 
 // toEvict returns how many bytes the next entry should evict. need is the size of its writes' arguments, and short is
-// how far these and the entries in flight exceed the credit.
+// how far these and the entries in flight exceed room.Credit, the memory that the log may use without evicting.
 func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) int64 {
 	switch {
 	case p.Evicting: // a second request would pick the same keys and count them twice
@@ -259,7 +261,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 		// Evictions will make room, or the estimates of the writes in flight may turn out too high.
 		w.starved = true
 		return waitsForRoom
-	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // scripts still run, since they may only be deleting
+	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // scripts aren't refusable; they might just delete
 		return noRoom
 	}
 	w.last = g

@@ -135,7 +135,8 @@ func (p *Pipeline) refused(r *Request) {
 	p.ready.Push(r)
 }
 
-// reliefs returns the lowest and highest entry.Relief among the request's writes that are in its entry.
+// reliefs returns the lowest and highest entry.Relief among the request's writes that are in its entry. A Relief ranks
+// how much a write helps to free disk space.
 func (r *Request) reliefs() (lowest, highest entry.Relief) {
 	lowest = entry.Empties
 	for c := r.Batch.First; ; c = c.Next {

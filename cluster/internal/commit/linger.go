@@ -22,7 +22,7 @@ type linger struct {
 const (
 	maxLinger       = 5 * time.Millisecond
 	toleratedMisses = 3 // beyond this many misses, the Pipeline waits exponentially less often
-	maxMisses       = 9 // at this many, only one entry in 64 waits
+	maxMisses       = 9 // the cap on misses; 64 entries then skip the wait after each miss
 )
 
 // Linger returns how long the queued writes should wait for more to arrive. A Log may use it in Due.

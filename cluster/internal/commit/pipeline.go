@@ -23,7 +23,7 @@ const (
 // Executor holds the state shared by all of an actor's pipelines.
 type Executor struct {
 	Finished Queue // requests that have run or must go back to their senders; the owner completes them
-	HoldsAll bool  // the current turn may access the keys of all shards
+	HoldsAll bool  // the owner currently has exclusive access to the keys of all shards
 
 	Reads ReadCounts
 
@@ -68,8 +68,8 @@ type Pipeline struct {
 	preamble     []byte   // encoded; may be nil
 	preambleArgs [][]byte // the preamble's arguments, without the command name
 	allowance    allowance
-	relief       entry.Relief // the minimum that the entry's writes must offer; see diskRefused
-	resends      bool         // an earlier entry was void, so send scripts in full instead of by digest
+	relief       entry.Relief // the minimum Relief for the entry's writes; see diskRefused
+	resends      bool         // an entry used an unknown script digest, so send full sources
 	linger       linger
 	inFlight     inFlightTimes
 	filling      filling

@@ -70,8 +70,8 @@ type Cluster interface {
 	// Starved is called when writes are waiting for memory and no eviction is in flight.
 	Starved()
 
-	// HoldAll calls f soon after the current turn, with Executor.HoldsAll set. While it is set, RunExclusive can run an
-	// exclusive request.
+	// HoldAll calls f soon after the owner has finished its current message. During the call, the owner has exclusive
+	// access to all shards and Executor.HoldsAll is set, so RunExclusive can run an exclusive request.
 	HoldAll(f func())
 	RunExclusive(r *Request)
 
@@ -140,8 +140,8 @@ type Hook interface {
 	Park(r *Request) bool
 	Forget()
 
-	// Closed is called when an entry has been built. Ended is called when an entry has been applied or never will be,
-	// including other nodes' entries.
+	// Closed is called when an entry has been built. Ended is called when any entry, even another node's, has been
+	// applied or is known never to be.
 	Closed(id uint64)
 	Ended(id uint64, applied bool)
 

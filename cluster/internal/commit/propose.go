@@ -23,7 +23,7 @@ type proposal struct {
 	until time.Duration // when the Pipeline gives up on it, if it was submitted
 }
 
-// propose builds the next entry and passes it to the log. It returns false if there was nothing to propose.
+// propose builds the next entry and passes it to the log. It returns false if no entry could be built.
 func (p *Pipeline) propose() bool {
 	p.inFlight.due = p.entryDue() // computed once, because Allow and fill must agree
 	if p.CanPropose() && p.awaitsRewind() {
@@ -125,8 +125,8 @@ func (p *Pipeline) fitRequest(r *Request, e *proposal, size int, judge Judge) (_
 }
 
 // fit checks a batch's writes, and sets r.last to the last call that fits in the entry. It takes the length of the
-// entry's commands before the batch, and returns the length after it. full is true if the entry has no room for the
-// whole batch.
+// entry's commands before the batch, and returns the length after it. full is true if the entry must end here, for
+// example because it has no room for the next call.
 func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	if r.Judge != nil {
 		judge = r.Judge

@@ -27,12 +27,16 @@ type Request struct {
 	confirmed  bool // its reads have been confirmed
 	sendsPlain bool // it publishes outside the log, possibly after its remaining calls are proposed; see pastOf
 
-	next  *Request
-	last  *cache.Call // the last call that runs with the entry; if nil, it is in no entry and may stop when full
-	until *cache.Call // if set, go back to the client before this call, e.g. after large replies or for the Hook
-	waits bool        // the Hook stopped the first call that is not in the entry
-	tries uint8       // how many of its entries landed at the wrong index
-	at    uint64      // the only log index at which the transaction may run, or 0 for any
+	next *Request
+	// last is the last call that runs with the entry. It is nil if the request is in no entry, in which case the batch
+	// may stop early when its reply buffer is full.
+	last *cache.Call
+	// until, if set, is the call before which the request goes back to its client, because the Hook diverts that call
+	// or the earlier replies are large, for example.
+	until *cache.Call
+	waits bool   // the Hook stopped the first call that is not in the entry
+	tries uint8  // how many of its entries landed at the wrong index
+	at    uint64 // the only log index at which the transaction may run, or 0 for any
 }
 
 // Sender is the client, or the part of the server, that sent a Request. It knows which keys a transaction watches.

@@ -6,9 +6,9 @@ import (
 )
 
 // The proposer refers to a script by its digest if the script is in Pipeline.Texts. This is a guess, because entries
-// that it has not applied yet may evict the script. Every replica then finds the entry void, and the proposer retries
-// its writes in a new entry with the full sources. So however stale the proposer's view of the log is, a wrong guess
-// only costs one round trip.
+// that it has not applied yet may evict the script. The entry is then void: every replica skips its commands, and the
+// proposer retries its writes in a new entry with the full sources. So however stale the proposer's view of the log is,
+// a wrong guess only costs one round trip.
 
 // noTexts is always empty.
 var noTexts entry.Texts

@@ -28,8 +28,8 @@ type Submission struct {
 	Data []byte
 }
 
-// Receive accepts another node's entry, whose time it will overwrite. The entry is queued while a transaction with
-// watched keys is waiting for the log to drain.
+// Receive accepts another node's entry. The entry's timestamp will be replaced with this leader's. The entry is queued
+// while a transaction with watched keys is waiting for the log to drain.
 func (p *Pipeline) Receive(s Submission) {
 	if len(p.forwarded)+len(p.forwardQueue) >= MostGuests {
 		p.Cluster.Decline(s.From, entry.ID(s.Data), Busy)

@@ -5,7 +5,8 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// A transaction is always in a single entry, so a crash never exposes half of it, and replicas run it in one turn.
+// A transaction is always in a single entry, so a crash never exposes half of it, and replicas run it without
+// interruption.
 //
 // Whether it may run depends on the keys that its client watches, and the Pipeline only knows their state as of the
 // entries applied so far. So it proposes such a transaction only when no other entry is in flight, and writes the
