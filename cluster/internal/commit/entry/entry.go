@@ -41,7 +41,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
 		{Name: "past", Arity: 2},
 	})
 
-// Entries in the Commands table. The arguments of Preamble and Record are opaque to this package.
+// Command definitions from the Commands table. The arguments of Preamble and Record are opaque to this package.
 var (
 	Preamble = row("behind")        // precedes an entry's writes, and applies to all of them
 	Record   = row("backlog")       // changes replicated state other than keys; ordered like a write

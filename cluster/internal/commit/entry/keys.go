@@ -11,7 +11,7 @@ import (
 // change all keys.
 const maxScannedBytes = 2 << 20
 
-// NoteKeys adds the keys that an entry may change to the set to. If in doubt, it adds all keys.
+// NoteKeys records in the given set which keys an entry may change. If in doubt, it records all keys.
 func NoteKeys(data []byte, to *pendingkeys.Keys) {
 	if len(data) > maxScannedBytes || HeaderOf(data).Level < level.FollowerLeases || !noteNamedKeys(data, to) {
 		to.AddAll()

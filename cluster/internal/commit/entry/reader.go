@@ -125,7 +125,8 @@ func (r *Reader) Next(c *cache.Call, buf [][]byte, databases int) ([][]byte, err
 	return buf, io.EOF
 }
 
-// takeTick returns cache.Call.Tick for the write that has just been read.
+// takeTick returns cache.Call.Tick, the microsecond time that a script sees, for the write that has just been read. It
+// returns 0 if the write is not a script or the entry has no Timing.
 func (r *Reader) takeTick(cmd *cache.Command) int64 {
 	if r.tick == 0 || cmd.Scope != cache.ScopeScript {
 		return 0

@@ -10,7 +10,8 @@ import (
 	"duva/resp"
 )
 
-// These limits determine which entries are void, so changing them requires a new level.
+// These limits determine which entries are void (skipped by every replica; see Texts.Apply), so changing them requires
+// a new feature level.
 const (
 	// If either limit is exceeded, Texts evicts the least recently used scripts. It always keeps the newest one.
 	maxTexts          = 512
