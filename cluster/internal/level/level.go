@@ -34,10 +34,10 @@ const (
 	Redis8           = 4 // the commands and types of Redis 8 and its modules, and its version number
 	ScriptConditions = 4 // a logged script carries script.Conditions; a full node rejects its individual calls
 	PackedLogs       = 4 // the members' logs have packed segments
-	Parts            = 4 // a node runs the parts of a command that another node has split across shards
+	Parts            = 4 // a node runs its shards' parts of a multi-key command that another node has split
 	Door             = 4 // nodes without a shared secret authenticate with keys in their handshake
 	Indexes          = 4 // the meta group stores search indexes
-	Traits           = 4 // the meta group stores the members' traits and the number of databases
+	Traits           = 4 // the meta group stores the members' zones and numbers of databases
 	Branches         = 4 // an in-memory shard can start a new history
 	DatabaseRules    = 4 // a user can be restricted to certain databases
 
@@ -60,12 +60,14 @@ const (
 	ClientIDs = 5 // client ids are unique in a replicated cluster, so nodes can look up each other's clients
 	Settings  = 5 // a replicated cluster's meta group stores the settings that govern keys
 
-	Splits          = 5 // shards can split: logs have seals and children, and shard numbers are sparse
-	ManyMembers     = 5 // a cluster or group can have more than FewMembers, and pulses can be less frequent
-	Shedding        = 5 // an in-memory replica drops its keys when it starts receiving a snapshot
-	OriginDeadlines = 5 // a loaded value can have a firm deadline, and EXPIRE reaches a write-behind origin
-	// Ranking adds stemming and ranking to searches, and lets them run in rounds or in a transaction. Indexes have
-	// places and aliases.
+	Splits      = 5 // shards can split: logs have seals and children, and shard numbers are sparse
+	ManyMembers = 5 // a cluster or group can have more than FewMembers, and pulses can be less frequent
+	Shedding    = 5 // an in-memory replica drops its keys when it starts receiving a snapshot
+	// OriginDeadlines lets a loaded value have a firm deadline: an expiration time that belongs to the value itself,
+	// not just to the cached copy. EXPIRE also reaches a write-behind origin.
+	OriginDeadlines = 5
+	// Ranking adds stemming and ranking to searches, and lets them run in several rounds across the shards, or in a
+	// transaction. Indexes can have GEO fields and aliases.
 	Ranking = 5
 
 	RollCalls = 5 // one frame confirms the reads of many Raft groups
@@ -86,12 +88,13 @@ const (
 // Level 6, of release 0.4.0.
 //
 //   - cache.annexLevel: RENAME in a script only samples the value, and is charged a limited amount of work
-//   - cache.firmWritesLevel: a TTL set by a client is also firm if the write-behind origin is a Redis
+//   - cache.firmWritesLevel: a client's TTL is a firm deadline (see OriginDeadlines) if the write-behind origin is a
+//     Redis, too
 //   - cache.formerTTLLevel: HSCAN in a script treats a hash with no field TTLs left as a plain hash
 //   - cache.overwrittenLevel: a value still counts as loaded from its origin after GETEX, or after a write that didn't
 //     change it
 //   - script.distinctLevel: each script in an entry has its own random numbers and its own TIME
-//   - script.followedLevel: a script cannot swap database 0 while an origin uses follow log or depends
+//   - script.followedLevel: a script cannot swap database 0 while an origin has the option "follow log" or "depends"
 //   - script.instanceLevel: a library's top-level code is not charged to a function's budget
 //   - script.patternsLevel: SORT's BY and GET patterns in a script cannot refer to origin keys that are not loaded
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script only sample a large value
@@ -100,7 +103,9 @@ const (
 
 	Texts = 6 // a log caches the source of scripts and libraries, and its entries refer to them by digest
 
-	WholeScans = 6 // a logged script records whether its client expects all keys; if so, partial scans fail
+	// WholeScans makes a logged script record whether its client treats the cluster as a single server. If so, a scan
+	// that would only see one shard's keys fails.
+	WholeScans = 6
 
 	StoredCopies = 6 // every value that write-behind has stored counts as loaded from its origin
 
@@ -110,14 +115,16 @@ const (
 
 	Restores = 6 // a record in the meta group keeps clients out while a new cluster restores its keys
 
-	Cleanups = 6 // logs and snapshots record that a new leader has marked the followed keys as stale
+	// Cleanups makes logs and snapshots record that a new leader has marked as stale the keys that follow their
+	// origin's changes. Followers can then serve reads of those keys again.
+	Cleanups = 6
 
-	// Facets adds FT.TAGVALS and FT.CONFIG. Any two nodes that support this level use the revised search rounds,
-	// whatever the cluster's level.
+	// Facets adds FT.TAGVALS and FT.CONFIG. Any two nodes that support this level exchange the revised search requests
+	// (see search.Round), whatever the cluster's level.
 	Facets = 6
 
-	// Barriers adds ORIGIN SYNC. Any two nodes that support this level hand over their followed keys, whatever the
-	// cluster's level.
+	// Barriers adds ORIGIN SYNC. Any two nodes that support this level use a freshness.Handover in a planned leader
+	// change, whatever the cluster's level. It lets the new leader keep the keys that follow their origin's changes.
 	Barriers = 6
 )
 
@@ -127,12 +134,13 @@ const (
 //   - script.listenersLevel: PUBSUB, INFO and LASTSAVE don't fail in a script that discards their replies
 //   - cache.dialectsLevel: RESTORE accepts payloads from Dragonfly, KeyDB and Redis 8.10
 //   - search.temporaryLevel: an index can be TEMPORARY, and nodes ask each other when it expires
-//   - cache.editsLevel: the cached copy of a followed row still counts as a copy after a client changes it
+//   - cache.editsLevel: a key that follows its origin row still counts as loaded from the origin after a client changes
+//     it
 //   - cache.elementsLevel: a container is limited to four billion elements, and a stream to a billion pending entries
 //   - cache.lexRangeLevel: a lexicographic range over members with unequal scores doesn't depend on the sorted set's
 //     internal layout
 const (
-	Rehearsals = 7 // an entry records which rows a SORT in a script or transaction may treat as absent
+	Rehearsals = 7 // an entry records which origin rows a SORT in a script or transaction may treat as absent
 
 	Anchors = 7 // a script without KEYS runs in the shard of the first key that it uses
 
@@ -142,8 +150,8 @@ const (
 
 	Listeners = 7 // a logged script can count the subscribers of any number of channels
 
-	// Lookups are the results of depends queries. Any two nodes that support this level share them, whatever the
-	// cluster's level.
+	// Lookups are the results of the queries in an origin's "depends" option. Any two nodes that support this level
+	// share them, whatever the cluster's level.
 	Lookups = 7
 
 	Stamps = 7 // a leader tells another node whether keys have changed since that node read them
@@ -180,19 +188,21 @@ const (
 //
 //   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
 const (
-	NetGrowth = 9 // a bound of 1 rejects producer scripts before they write, and aborts no other script
+	// NetGrowth changes the effect of an entry whose bound says that memory is exhausted (the sentinel 1): it rejects
+	// scripts that fill a queue before they write, and aborts no other script.
+	NetGrowth = 9
 
 	FollowerLeases = 9 // followers request leases; an entry records whether its scripts only use declared keys
 )
 
 // Level 10, of release 0.8.0.
 //
-//   - script.sweepLevel: each part of a sweep scans its own shard, and reports what it did
+//   - script.sweepLevel: each part of a sweep (see Sweeps) scans its own shard, and reports what it did
 //   - script.taggedSortLevel: SORT in a script on a sharded cluster can use patterns that stay in its key's slot
 //   - cache.admittedLevel: the budget never rejects a script, and leaves a little room for the scripts of an entry that
 //     has exceeded its bound
 const (
-	AdmittedScripts = 10 // a bound of 1 only limits an entry's scripts to a small amount of memory
+	AdmittedScripts = 10 // an exhausted bound (see NetGrowth) only limits scripts to a small amount of memory
 
 	Sweeps = 10 // a script without KEYS that scans and deletes runs once in each shard
 
@@ -205,13 +215,14 @@ const (
 
 // Level 11, of release 0.9.0.
 //
-//   - script.singleSweepLevel: the anchors of a sweep that runs once allow scanning one shard
+//   - script.singleSweepLevel: the requests of a sweep that runs once (see SingleSweeps) may scan a single shard
 //   - streamcmd.exactRadixLevel: radix-tree-nodes of XINFO STREAM is exact even beyond 10,000 nodes
 //   - cache.editedStringLevel: snapshots hold a compressed string with its list of edits
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are split across the shards
 
-	// Pasts makes the messages of writes list their causal dependencies. Nodes wait for their replicas to deliver them.
+	// Pasts makes the Pub/Sub messages of writes list their causal dependencies. Nodes wait for their replicas to
+	// deliver them.
 	Pasts = 11
 
 	// HomeEvents don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's
@@ -220,7 +231,9 @@ const (
 
 	ChainedTxns = 11 // a forwarded pipeline may contain transactions
 
-	BracedBatches = 11 // a transaction split across shards may use keys with a listed prefix, whatever their hash tag
+	// BracedBatches lets a transaction be split across shards even if its keys have hash tags, provided that
+	// spread-keys matches the part of each key before the tag.
+	BracedBatches = 11
 )
 
 // Level 12, of release 0.10.0.
