@@ -84,9 +84,9 @@ func (g *group) logHalt(e *raft.Evidence) {
 		"group", g.id, "evidence", *e)
 }
 
-// stranded reports whether the cluster may have forgotten this replica, on a node that has set other replicas aside. If
-// a split was forgotten, or a group moved to nodes that were forgotten, no peer ever contradicts the replica, so it
-// stays in the log instead of being set aside.
+// stranded reports whether the cluster may have forgotten this replica, on a node that has set other replicas aside. A
+// cluster that has lost entries can forget that a group has split, or that it has moved to other nodes. No peer then
+// ever contradicts this replica, so it stays in the log instead of being set aside.
 func (g *group) stranded() bool {
 	d, v := g.driver, &g.view
 	if d.host.aside.names.Load() == nil || v.Self == 0 || v.Role == raft.Halted {
@@ -124,8 +124,8 @@ func (f *asideFiles) list(disk vfs.Disk) {
 	f.names.Store(&names)
 }
 
-// storesHistories reports whether snapshot records include a history. A new node may receive a snapshot before it can
-// know this, so snapshot chunks carry the answer in their Granted field.
+// storesHistories reports whether snapshot records include the terms of earlier entries (raft.Save.History). A new node
+// may receive a snapshot before it can know this, so snapshot chunks carry the answer in their Granted field.
 func (d *driver) storesHistories() bool {
 	allowed := d.host.opt.Ports.Histories
 	d.histories = d.histories || allowed != nil && allowed()

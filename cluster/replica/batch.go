@@ -8,8 +8,8 @@ import (
 )
 
 // When a node reads many sockets in one turn of its event loop, it opens a batch; see actor.System.BeginBatch. The
-// driver then drains once for all inputs, and sends its messages at the very end. With a fast disk, the
-// acknowledgements then share packets with the new entries.
+// driver then drains (carries out the work that its inputs have caused) only once for all of them, and sends its
+// messages at the very end. With a fast disk, the acknowledgements then share packets with the new entries.
 
 // postponable is a message from the driver to itself that can be deferred to a later stage of a batch.
 type postponable struct {
@@ -54,7 +54,7 @@ func (d *driver) flush() {
 	}
 }
 
-// A flush that only copies to the page cache is faster than waking a worker.
+// A flush within these limits only copies to the page cache, which is faster than waking a worker.
 const (
 	quickFlush = time.Millisecond
 	quickBytes = 256 << 10

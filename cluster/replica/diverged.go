@@ -81,8 +81,8 @@ func (d *divergedDump) name() string {
 	return fmt.Sprintf("%s/group-%d.rdb", divergedDir, d.group.id)
 }
 
-// writeDiverged writes one part. After an error, it still requests the remaining parts, because the cut is only
-// released after the last one.
+// writeDiverged writes one part. After an error, it still requests the remaining parts, because the state machine only
+// releases its snapshot after the last one.
 func (s *snapshotter) writeDiverged(p *divergedPart) {
 	d := p.of
 	if s.ended {

@@ -10,8 +10,10 @@ import (
 // have to handle the same value. So after a call to Strain, the timeouts of all groups are extended for a few seconds.
 
 const (
-	strainTime  = 10 * time.Second        // how long a call to Strain stays in effect
-	strainGrace = 1500 * time.Millisecond // this plus an election is less than commands wait for a leader
+	strainTime = 10 * time.Second // how long a call to Strain stays in effect
+	// strainGrace is added to the timeouts. Even with an election on top, it is shorter than the time that commands
+	// wait for a leader.
+	strainGrace = 1500 * time.Millisecond
 )
 
 // Strain signals that some node in the cluster is handling a large value. For a few seconds, all groups then tolerate

@@ -36,11 +36,13 @@ func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	return nil
 }
 
-// leaseNow returns the time to compare with the expiry of a lease that this node holds. It includes time for which the
-// machine may have been suspended. The Raft machines never see it, because voters, and leaders waiting for a lease to
-// expire, must not count time that may not have passed.
+// leaseNow returns the time to compare with the expiry of a lease that this node holds. It includes any time for which
+// the computer may have been suspended. This time is never passed to the Raft machines: a voter, or a leader that is
+// waiting for a lease to expire, must not count time that may not have passed.
 func (h *Host) leaseNow() raft.Time {
-	slept := h.slept() // call this first: it forgets a suspend once the clock has passed all earlier leases
+	// Call slept before reading the clock. It stops reporting a suspend once the clock has passed the expiry of all
+	// leases from before the suspend.
+	slept := h.slept()
 	return h.now() + slept
 }
 
@@ -65,7 +67,9 @@ func (d *driver) usesLeases() bool {
 
 // askForLeases requests a lease for each group whose clients have wanted one.
 func (d *driver) askForLeases() {
-	d.host.slept() // otherwise the first read after an idle period would see all clock steps since as one jump
+	// Poll for suspends regularly. Otherwise the first read after an idle period would mistake all the small clock
+	// adjustments since the last read for one large jump.
+	d.host.slept()
 	for _, g := range d.groups {
 		if wanted := &g.followerLease.wanted; wanted.Load() && d.usesLeases() {
 			wanted.Store(false)

@@ -9,10 +9,10 @@ import (
 )
 
 // Before a linearizable read, a leader must confirm that it is still the leader (Raft's ReadIndex). A node that leads
-// many groups would have to exchange heartbeats for each of them. A roll call instead confirms the reads of all groups
-// in a drain with one frame to each witness and one answer, and without any Step. A witness is a voter that forms a
-// quorum together with the leader; see raft.Claim. If the roll call has not confirmed a read within raft.Options.Lag,
-// the read falls back to its Raft machine. A frame has these fields, with sizes in bytes:
+// many groups would have to exchange heartbeats for each of them. A roll call instead confirms the pending reads of all
+// groups with one frame to each witness and one answer, without stepping any Raft machine. A witness is a voter that
+// forms a quorum together with the leader; see raft.Claim. If the roll call has not confirmed a read within
+// raft.Options.Lag, the read falls back to its Raft machine. A frame has these fields, with sizes in bytes:
 //
 //	kind (1) | prefix of the cluster's id (4) | number (8) | in a question only: claims of 7 uvarints each
 

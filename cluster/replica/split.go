@@ -253,7 +253,9 @@ func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	if g.view.Self != 0 {
 		return
 	}
-	g.createChildren(&empty) // do this last, so that a log with both proves that the child began at the seal
+	// Create the children last. A log that holds both a parent and its child then proves that the child began at the
+	// seal.
+	g.createChildren(&empty)
 	for _, child := range g.children {
 		if damaged && child.view.Last == 0 {
 			child.damaged()

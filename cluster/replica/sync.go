@@ -109,7 +109,7 @@ func (a *logActor) synced(s *persist.Syncing) {
 	if ended.policy {
 		a.setPolicy()
 	}
-	// This is the driver's only batch, so it sends no more Saves until it gets it back.
+	// The driver has only this one batch, and sends no more Saves until the batch is returned.
 	if ended.batch != nil {
 		a.batch = ended.batch
 		a.flush()

@@ -128,8 +128,8 @@ type syncedWriter struct{ host *Host }
 func (w syncedWriter) Receive(content []byte) {
 	disk := w.host.opt.Ports.Disk
 	if content == nil || vfs.WriteFile(disk, syncedName, content) != nil {
-		// A stale file would excuse the loss of more and more entries. If even deleting it fails, the log will fail
-		// too.
+		// A stale file would attribute the loss of more and more entries to a power failure, so delete it. If the disk
+		// cannot even do that, the log will fail too.
 		_, content = disk.Remove(syncedName), nil
 	}
 	w.host.log.Tell(syncedWritten(content))

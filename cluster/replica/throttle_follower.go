@@ -5,12 +5,12 @@ import "duva/raft"
 const (
 	second = 1000 * raft.Millisecond
 
-	// maxWait limits how long a write is throttled. After that it is admitted, even if the peer loses its stream as a
-	// result.
+	// maxWait limits how long a write is throttled. After that it is admitted, even if the lagging peer's snapshot
+	// stream must be aborted as a result.
 	maxWait = second
 
-	// How many bytes may be written for each byte of entries, or of a snapshot file, sent to the peer. The share for a
-	// stream is computed in followerThrottle.follow.
+	// How many bytes clients may write for each byte of entries, or of a snapshot file, sent to the peer. The share for
+	// a stream (the snapshot of a volatile group, which has no disk) is computed in followerThrottle.follow.
 	entryShare, fileShare = 0.5, 0.25
 
 	// diskBurst is the maximum credit of a group with a disk.
@@ -57,7 +57,8 @@ type backlog struct {
 }
 
 // follow updates the credit before writes are admitted. In a volatile group, sending a whole stream earns half of the
-// backlog as credit. A third of the backlog is for bursts, and the rest is earned while the peer installs the stream.
+// backlog as credit. A third of the free backlog is for bursts, and the rest is earned while the peer installs the
+// stream.
 func (p *followerThrottle) follow(now raft.Time, l raft.Laggard, b backlog) {
 	maxCredit, share := float64(diskBurst), fileShare
 	if b.bytes > 0 {

@@ -10,8 +10,8 @@ import (
 
 // A bulk load can make the log too long before the snapshot that would shorten it has finished. The more data there is,
 // the longer that snapshot takes, so clients would time out if all writes stopped for it. Instead, writes are throttled
-// in proportion to the snapshot's progress. They only stop if disk space is low, or if the log is approaching twice its
-// budget.
+// in proportion to the snapshot's progress. They only stop if disk space is low, or if the log has reached 1.5 times
+// its budget.
 
 // snapshotBytesPerWrite is how many bytes a snapshot must write or read back for each byte of client writes. The log
 // therefore grows by at most a quarter of the snapshots' size.

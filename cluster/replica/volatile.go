@@ -12,7 +12,8 @@ import (
 )
 
 // volatile replaces the log in a Host without a disk; see raft.Options.Volatile. It divides the memory for entries
-// among the groups, and lets one group at a time send a snapshot stream. The driver owns the non-atomic fields.
+// among the groups, and lets one group at a time send a snapshot stream. A stream is produced by a cut, a copy-on-write
+// view of the state. The driver owns the non-atomic fields.
 type volatile struct {
 	host      *Host
 	maxMemory func() int64
@@ -72,7 +73,7 @@ func (h *Host) Restart(id raft.Group, r raft.Restart) bool {
 }
 
 // AfterCalls calls f from the driver once it has stepped all earlier calls. It inspects twice, because the first
-// inspection may overtake the drain that steps those calls, but the second cannot.
+// inspection may run before the driver has stepped those calls, but the second cannot.
 func (h *Host) AfterCalls(f func()) {
 	h.Inspect(func([]Report) { h.Inspect(func([]Report) { f() }) })
 }

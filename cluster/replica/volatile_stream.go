@@ -11,9 +11,9 @@ import (
 	"duva/raft"
 )
 
-// streamer replaces the snapshotter in a volatile Host. It sends a cut's parts only as fast as the peer accepts them,
-// so the sender buffers just a few chunks. The receiver frees each chunk once the state machine has read it; see
-// volatile_early.go.
+// streamer replaces the snapshotter in a volatile Host. It sends the parts of a cut (a snapshot in progress) only as
+// fast as the peer accepts them, so the sender buffers just a few chunks. The receiver frees each chunk once the state
+// machine has read it; see volatile_early.go.
 //
 // Each chunk's data ends with an extra byte, which is 1 in a stream's last chunk and 0 otherwise.
 //
