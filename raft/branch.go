@@ -2,9 +2,9 @@ package raft
 
 import "slices"
 
-// A volatile group that has lost a majority of its replicas can never make progress again. The caller then starts a new
-// history for the group, called a branch, which shares nothing with the previous one. The caller must first make sure
-// that all replicas have left the previous branch.
+// A volatile group (one without disks) that has lost a majority of its replicas can never make progress again. The
+// caller then starts a new history for the group, called a branch, which shares nothing with the previous one. The
+// caller must first make sure that all replicas have left the previous branch.
 
 // branchTerms is the number of terms reserved for each value of Fence.Branch. Each branch starts at a higher term than
 // any earlier branch has reached, so the caller can compare terms without knowing their branches.

@@ -2,8 +2,8 @@ package raft
 
 // If a majority of the disks are rolled back to an earlier state, their replicas elect a leader and continue without
 // the later entries. A replica that still has those entries looks lagging or damaged, so the group replaces it. With
-// Options.Guards, this file stops that replica from destroying the only copy. The package documentation states the
-// rule, and lists the paths that lead here.
+// Options.Guards, this file stops that replica from destroying the only copy: the replica first sets its state aside,
+// that is, saves it to a separate file. The package documentation states the rule, and lists the paths that lead here.
 
 const (
 	// A failed SnapAside is retried after retryAside, or after retryFactor times its duration if that is longer.
@@ -45,8 +45,8 @@ func (m *Machine) halting() bool { return m.custody.halt.Kind != 0 }
 // SetOldPeers sets whether other members may be running a release before 0.6.0, which cannot report its history.
 func (m *Machine) SetOldPeers(may bool) { m.oldPeers = may }
 
-// mayDelete implements the rule. It reports whether the log and the state may be deleted, as msg demands. If not, it
-// takes the next step toward allowing that, and relies on the sender to repeat its demand.
+// mayDelete reports whether the log and the state may be deleted, as msg demands, under the rule in the package
+// documentation. If not, it takes the next step toward allowing that, and relies on the sender to repeat its demand.
 func (m *Machine) mayDelete(msg *Message) bool {
 	switch {
 	case !m.cfg.Guards || m.self == 0:
@@ -114,8 +114,9 @@ func (m *Machine) askHistory(demand *Message) {
 		return
 	}
 	question := Message{Kind: MsgProbe}
-	// The response will say that its subject was removed. That would be wrong for a replica that has only been
-	// contradicted, and for a child group, which uses its parent's replica ids.
+	// The response will say that the question's Subject was removed. That would be wrong for a replica that has only
+	// been contradicted, and for a child group, which uses its parent's replica ids. So Subject stays unset in those
+	// cases.
 	if demand.Fence == m.fence && !m.halting() {
 		question.Subject = m.self
 	}
@@ -133,9 +134,11 @@ func (m *Machine) sendGone(to *Message, subject ReplicaID) {
 }
 
 // postponesHalt reports whether the replica must not halt yet, because the log forgets a halted replica's entries. If
-// so, it starts setting the state aside, with two exceptions. A replica that has lost entries itself has nothing that
-// the others are missing, so it halts at once. A replica with a committed seal has passed its state on to its children,
-// which need its files and are subject to the same rule, so it does neither.
+// so, it normally starts setting the state aside.
+//
+// A replica that has lost entries itself has nothing that the others are missing, so it may halt at once. A replica
+// with a committed seal neither halts nor sets its state aside: it has passed that state on to its children, which need
+// its files and are subject to the same rule.
 func (m *Machine) postponesHalt(e Evidence) bool {
 	if !m.cfg.Guards || e.Kind == Damaged || e.Kind == Forgotten || m.log.last == 0 {
 		return false

@@ -3,7 +3,7 @@ package raft
 // Laggard is a peer that is behind its leader but making progress. It may never catch up unless proposals slow down.
 type Laggard struct {
 	Replica    ReplicaID // 0 if there is no such peer
-	Installing bool      // it is loading a stream, and reports no progress until it has finished
+	Installing bool      // it is loading a snapshot stream, and reports no progress until it has finished
 	Backlog    int       // Options.BacklogBytes of a volatile leader
 }
 
@@ -48,12 +48,13 @@ func (m *Machine) lags(p *peer) bool {
 // advances reports whether a peer is making progress.
 func (m *Machine) advances(p *peer) bool {
 	present := m.answers(p)
-	if m.cfg.Volatile && (p.file != nil || !p.voter) { // a short pause must not cost it a whole stream
+	// Tolerate a short pause, which could otherwise cost the peer a whole stream.
+	if m.cfg.Volatile && (p.file != nil || !p.voter) {
 		present = !p.lost && m.now <= p.heard+streamPause
 	}
 	return present && !p.down && (m.now <= p.fed+progressWithin || m.loadsStream(p))
 }
 
 // loadsStream reports whether a peer is installing a stream, or applying the entries that arrived in the meantime.
-// Nothing else makes a volatile replica unfit.
+// Those are the only reasons for a volatile replica to report itself as unfit to lead.
 func (m *Machine) loadsStream(p *peer) bool { return m.cfg.Volatile && p.unfit }

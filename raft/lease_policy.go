@@ -122,7 +122,7 @@ func (m *Machine) deservesLease(p *peer) bool {
 	}))
 	farther := max(g.trip-quorumTrip, 0)
 	g.farther += (farther - g.farther) / 16
-	if m.now >= g.asksUntil { // it may have been a spare, whose entries were withheld
+	if m.now >= g.asksUntil { // its entries may have been withheld until now; see spare.go
 		g.delay, g.farther = stopwatch{}, farther
 	}
 	g.asksUntil = m.now + wantedFor

@@ -1,9 +1,9 @@
 package raft
 
-// An odd replica is one whose state was outvoted in a comparison. Its log is still sound, so it keeps its id, its vote
-// and its entries, and the group tolerates as many failures as before. It accepts no proposals or reads, and sends no
-// snapshots. It campaigns later than the others, and wins if it alone has the newest entries. It then replicates those
-// entries, and hands over leadership.
+// An odd replica is one whose state was outvoted in a comparison of digests; see compare.go. Its log is still sound, so
+// it keeps its id, its vote and its entries, and the group tolerates as many failures as before. It accepts no
+// proposals or reads, and sends no snapshots. It campaigns later than the others, and wins if it alone has the newest
+// entries. It then replicates those entries, and hands over leadership.
 //
 // After InRebuild, it asks its leader for a new state. The leader withholds further entries, appends a no-op, and sends
 // a snapshot that includes the no-op. The replica installs it like any lagging replica, and loses no entries.

@@ -1,10 +1,10 @@
 package raft
 
-// A volatile follower that kept its old state while receiving a stream would need twice the memory. So it sheds (drops)
-// the state when the stream starts. The group loses no potential leader: the stream shows that the follower is missing
-// a committed entry, so it could not win an election anyway. It keeps its log for voting, and accepts no entries, so it
-// never becomes the only possible candidate. Its rejections identify the committed entry, and any leader responds with
-// a stream that includes it.
+// A volatile (diskless) follower that kept its old state while receiving a snapshot stream would need twice the memory.
+// So it sheds (drops) the state when the stream starts. The group loses no potential leader: the stream shows that the
+// follower is missing a committed entry, so it could not win an election anyway. It keeps its log for voting, and
+// accepts no entries, so it never becomes the only possible candidate. Its rejections identify the committed entry, and
+// any leader responds with a stream that includes it.
 
 // SetShedding sets whether a volatile replica may shed its state. All members of the group must be able to understand
 // the rejections that it then sends.

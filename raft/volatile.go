@@ -134,7 +134,8 @@ func (m *Machine) watchPeer(p *peer) {
 	switch silent := m.silent(p); {
 	case !m.cfg.Volatile:
 	case p.state == restoring && (silent || m.streamIsFutile(p)):
-		if p.file != nil && p.file.Index < m.log.base.Index { // let proposals run unthrottled for as long as it took
+		// Before the next stream, let writes run unthrottled for as long as this one took.
+		if p.file != nil && p.file.Index < m.log.base.Index {
 			p.streamAt = m.now + min(m.now-p.streamAt, maxStreamDelay)
 		}
 		p.resumeAfter(m.log.last)
