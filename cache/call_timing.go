@@ -21,7 +21,7 @@ type pace uint8
 
 const (
 	anyPace     pace = iota
-	mostlyQuick      // unless it has to decode a value, to update a search index, or to trim much
+	mostlyQuick      // quick unless it has to decompress a value, update a search index or trim a lot
 	alwaysQuick
 )
 
@@ -96,7 +96,7 @@ func (w *stopwatch) start() {
 	}
 }
 
-// pause is called after each slice of a call, and charges the elapsed time to the call.
+// pause is called after each slice of a call (a long call runs in several), and charges the elapsed time to the call.
 func (w *stopwatch) pause(c *Call) {
 	if b := w.batch; b != nil {
 		now := b.Clock()

@@ -18,8 +18,8 @@ import (
 //	+------------+----------------------+-----------+------------+===========================================+========+
 //
 // "bytes" is the size of the raw block. "length" is the length of the filter. Only list leaves have a filter, and it
-// gets whatever room is left in the cell. Each annex numbers its own dictionaries, so that it can be handed to another
-// owner.
+// gets whatever room is left in the cell. Each annex (per-container arena) numbers its own dictionaries, so that it can
+// be handed to another shard actor.
 const (
 	leafHeader     = blockHeader + 4
 	filterLengthAt = leafHeader - 1
@@ -74,7 +74,8 @@ func (m *containers) readCell(block uint32) compressedCell {
 	r, vlen := m.header(block)
 	z := m.home().compression
 	z.leafDictionary, z.begun = m.leaves.slotOf(vlen).dictionary, true
-	// A queue quickly reuses block numbers and cells, so mix some of the leaf's content into its name.
+	// name identifies the leaf when its accesses are counted. A queue quickly reuses block numbers and cells, so mix in
+	// some of the leaf's content.
 	name := block + vlen*binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:])
 	return compressedCell{m.st, &m.leaves, m.cellID(r), vlen, name}
 }

@@ -101,8 +101,8 @@ func (st *store) arenaRoom(length int) []byte {
 	return z.arena[len(z.arena):]
 }
 
-// warmCopy records a read of a cell. It returns the raw bytes if the cell is warm or has just become warm, and nil
-// otherwise.
+// warmCopy records a read of a cell. A frequently read cell is warm, meaning that it keeps a decoded copy. warmCopy
+// returns that copy if the cell is warm or has just become warm, and nil otherwise.
 func (st *store) warmCopy(c *compressedCell) []byte {
 	w, length := &st.compression.warm, c.length()
 	if length < shortestCopy {
@@ -180,7 +180,7 @@ func (s *Space) endDecoding(keys []Key) {
 
 func (st *store) endDecoding() {
 	z := st.compression
-	if z != nil && z.begun && len(st.jobs) == 0 { // a paused job may still refer to decoded bytes
+	if z != nil && z.begun && len(st.jobs) == 0 { // a paused command may still refer to decoded bytes
 		z.dropDecoded()
 	}
 }

@@ -2,9 +2,10 @@ package cache
 
 import "duva/cache/internal/dictcodec"
 
-// An edit leaves its value raw and warm, so that a hash with a busy counter is not recompressed on every HINCRBY. Every
-// edit is bracketed by beginEdit and endEdit, which carry the warmValue over to the new record. Most small edits to a
-// long compressed string bypass all of this; see compress_parts.go.
+// An edit leaves its value raw and warm (tracked in the pool of decompressed values; see compress_warm.go). The value
+// is compressed only when it cools, so that a hash with a busy counter is not recompressed on every HINCRBY. Every edit
+// is bracketed by beginEdit and endEdit, which carry the warmValue over to the new record. Most small edits to a long
+// compressed string bypass all of this; see compress_parts.go.
 
 // edit holds the state that a value had before the current edit.
 type edit struct {
@@ -14,8 +15,8 @@ type edit struct {
 	extensions int // see maxExtensions
 }
 
-// A raw value of at least longEdit bytes is left raw, and does not become warm, if the pool has no room for it.
-// Otherwise every edit would compress it.
+// longEdit is the length at which an edited raw value no longer becomes warm if the pool has no room for it. It just
+// stays raw, because a full pool would otherwise compress it after every edit.
 const longEdit = 16 << 10
 
 // rawWarm returns the item's warmValue if the item is raw and warm, and nil otherwise.

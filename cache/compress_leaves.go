@@ -12,7 +12,7 @@ import (
 // Large containers are compressed leaf by leaf. That applies to every leaf of a hash with few fields, and to every leaf
 // of a list except the first and last. This file decides when to compress, and compress_blocks.go defines the format.
 const (
-	fewFields    = 512 // the most that a small hash can have
+	fewFields    = 512 // the maximum number of fields in a small hash
 	shortestLeaf = 256
 	longestLeaf  = longestCompressed + 4<<10 // leaves room for a field name
 
@@ -83,7 +83,8 @@ func (it item) endFieldEdit(v *types.Container) {
 	}
 }
 
-// keepRawLeaves makes a large hash warm. Only its raw leaves are charged to the pool.
+// keepRawLeaves makes a large hash warm, so that its edited leaves stay decompressed for a while (see
+// compress_warm.go). Only those raw leaves are charged to the warm pool.
 func (it item) keepRawLeaves(v *types.Container, expandedBy int) {
 	z, memory := it.d.st.compression, 0
 	if !visitIfFewFields(v, func(leaf types.Leaf) { memory += len(leaf.Memory.At(leaf.Block)) }) {
@@ -117,7 +118,7 @@ func (it item) compressChanges(v *types.Container) {
 	// Include the neighboring leaves, which may have been split off or may have been at an end of the list until now.
 	rank := max(v.LeafAt(min(int(changes.From), v.Len()-1)).From-1, 0)
 	for work, behind := 0, false; rank < v.Len() && !behind; {
-		// safe to defer: the command's budget counted new leaves as raw
+		// The rest can safely be deferred, because the command's memory budget counted new leaves as raw.
 		if work > longestCompressed && !changes.Expanded {
 			it.queueLeafPass(rank)
 			return

@@ -27,10 +27,10 @@ const (
 	keptIndexFrom = 4 << 10
 	indexOverhead = 64
 
-	// Seek indexes and edit logs together may use an extra 1/allowancePart of the warm pool's size, and edit logs may
-	// use half of that. Together with ownPart and hotPart, this adds up to the 3/5 overshoot that a node allows for.
-	// Once the allowance is used up, each read builds a temporary index, and edits may use only the slack in their
-	// record.
+	// Seek indexes and edit logs together may use an extra 1/allowancePart of the size of the warm pool, which holds
+	// decompressed values (see compress_warm.go). Edit logs may use half of that. Together with ownPart and hotPart,
+	// this adds up to the 3/5 overshoot that a node allows for. Once the allowance is used up, each read builds a
+	// temporary index, and edits may use only the slack in their record.
 	allowancePart = 10
 	minAllowance  = 512 << 10 // bytes, for all owners together
 

@@ -1,8 +1,9 @@
 package cache
 
-// The warm values of all owners share one pool, which the node sizes according to how much memory is otherwise unused.
-// If the pool is too small, values that are edited in rotation are decoded and recompressed on every edit. The pool
-// does not count toward maxmemory, so no write depends on how fast it shrinks.
+// Warm values are frequently used values that are kept decompressed until they cool; see compress_warm.go. The warm
+// values of all owners (shard actors) share one pool, which the node sizes according to how much memory is otherwise
+// unused. If the pool is too small, values that are edited in rotation are decoded and recompressed on every edit. The
+// pool does not count toward maxmemory, so no write depends on how fast it shrinks.
 
 // The pool's initial size, which applies until LimitWarmValues is called.
 const (

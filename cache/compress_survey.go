@@ -28,7 +28,7 @@ type surveyPick struct {
 	memory, strides int
 }
 
-// These limits are for all owners together.
+// These limits are for all owners (shard actors) together.
 const (
 	surveyPages = 128  // minimum
 	surveyPicks = 1400 // target; at three times as many, every other pick is dropped
@@ -203,7 +203,8 @@ func (it item) describe() (described training.Item, ok bool) {
 		ok = it.d.st.compressed(it.s) || it.promising()
 		described.Raw, described.Stored = it.length(), it.length()-it.savedBytes()
 	}
-	if v := it.rawWarm(); v != nil && v.memory != 0 { // a warm value must not look as if it compressed badly
+	// A value that is raw only while it is being edited must not look as if it compressed badly.
+	if v := it.rawWarm(); v != nil && v.memory != 0 {
 		described.Stored = min(int(v.memory)-recordHeader-len(described.Key), described.Raw)
 	} else if v != nil {
 		described.Stored = max(described.Stored-int(v.spared), 1)

@@ -7,10 +7,11 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// recompressionPass visits every item in a store after the plan changes, and recompresses it with its new dictionary.
+// recompressionPass visits every item in a store after the plan that assigns dictionaries to values has changed, and
+// recompresses the item with its new dictionary.
 type recompressionPass struct {
 	runs  bool
-	next  uint64 // next place to visit, numbered across all pages
+	next  uint64 // next table slot to visit, numbered across all pages
 	moves uint64 // number of page splits and merges when the pass began
 	again bool   // this is the second pass, for items that moved to already visited pages
 }
@@ -187,7 +188,7 @@ func (z *compression) keeps(d *dictcodec.Dictionary) bool {
 	return z.plan.Keeps(d) || d.Loaded() && z.learning.loading > 0
 }
 
-// tendCompression does compression's share of the periodic sweep.
+// tendCompression does the compression housekeeping that is part of the periodic expiration sweep.
 func (st *store) tendCompression(now Millis) {
 	z := st.compression
 	if z == nil {

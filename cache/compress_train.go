@@ -8,8 +8,8 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// Trainer trains a Keyspace's dictionaries, concurrently with the keyspace's owners. When Space.WantsTraining returns
-// true, the caller should run a round:
+// Trainer trains a Keyspace's dictionaries, concurrently with the keyspace's owners (shard actors). When
+// Space.WantsTraining returns true, the caller should run a round:
 //
 //	for more := true; more; more = trainer.Step(pause) {
 //		// call Space.Visit for each owner in turn

@@ -12,10 +12,10 @@ import (
 //   - A value that is written stays raw, and is compressed when it cools; see compress_edits.go.
 //
 // The extra memory does not count toward maxmemory, so it never causes an eviction or an OOM error. Instead, it comes
-// from a pool that all owners share (see compress_pool.go). ownPart and hotPart together can exceed the pool by half.
-// When the pool is full, reads keep no copy, and an edit cools other values.
+// from a pool that all owners (shard actors) share (see compress_pool.go). ownPart and hotPart together can exceed the
+// pool by half. When the pool is full, reads keep no copy, and an edit cools other values.
 const (
-	ownPart      = 4   // owners are guaranteed shares of 1/4 of the pool, so that each can keep its last edits
+	ownPart      = 4   // each owner is guaranteed an equal share of 1/4 of the pool, to keep its last edits
 	hotPart      = 4   // hot values may exceed the pool by 1/4
 	warmOverhead = 128 // bytes for a warmValue and its index entry
 	shortestCopy = 192 // decoding a shorter value is as fast as looking up its copy
@@ -30,13 +30,14 @@ const (
 	longWarmth  = 10
 )
 
-// cellID identifies a cell. The lower half is its ref, and the upper half is the ID of its annex, or 0.
+// cellID identifies a cell. The lower half is its ref, and the upper half is the ID of its annex (per-container arena),
+// or 0.
 type cellID uint64
 
 // warmValue tracks a value that is kept decompressed: either a compressed cell with a decoded copy, or a raw record.
 type warmValue struct {
 	cell    cellID
-	copy    []byte // immutable, so replies and cuts may retain it
+	copy    []byte // immutable, so replies and snapshots may retain it
 	lastUse uint32 // warmValues.second at the last access
 	reused  bool
 	marked  bool  // accessed since the clock hand in limitEdits last passed it

@@ -8,11 +8,12 @@ import (
 	"duva/cache/types"
 )
 
-// annexBytes is the size by which a container has moved to an annex, so it bounds how much RENAME has to copy. Each
+// annexBytes bounds the size of a container that is not in an annex, and therefore how much RENAME has to copy. Each
 // annex has about 300 KiB of free cells.
 const annexBytes = 4 << 20
 
-// annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners uses annexes.
+// annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners (shard actors)
+// uses annexes.
 type annexes struct {
 	home    *containers
 	changed []*annex // annexes modified since the last settle, without duplicates

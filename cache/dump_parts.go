@@ -120,6 +120,6 @@ func runRestoreParts(s *Space, c *Call) {
 	s.delete(c, &c.Keys[1])
 	inner := *c
 	inner.Cmd, inner.Args, inner.Keys = partable.Find(args), args, c.Keys[:1]
-	inner.stops = false // the command can't be restarted as a job, because the parts are gone
+	inner.stops = false // the command can't be restarted to run in slices, because the parts are gone
 	inner.Cmd.Run(s, &inner)
 }

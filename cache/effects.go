@@ -65,7 +65,7 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 	case replicacmd.Pop:
 		e.Pop(c.Cmd.Name, c.Args, k.Bytes)
 	case replicacmd.Members:
-		if !s.locate(c.DB, k).ok() { // the key is gone, so part of the reply may be in a Remainder
+		if !s.locate(c.DB, k).ok() { // the key is gone, and part of a long reply may not have been encoded yet
 			return false
 		}
 		e.RemoveMembers(k.Bytes, c.Reply.AppendRange(e.reply[:0], c.From, c.To))
@@ -91,8 +91,8 @@ func (e *collector) writeFlush(c *Call) {
 	}
 }
 
-// mirrored reports whether the item should exist on a Redis replica. Stale copies are left out, because the replica
-// would serve them.
+// mirrored reports whether the item should exist on a Redis replica. Stale copies of values from an origin, which have
+// negative deadlines, are left out because the replica would serve them.
 func (it item) mirrored() bool { return it.ok() && it.deadline() >= 0 }
 
 // writeDeadline writes a command that sets the key's expiration time, or deletes the key if it is not mirrored.
@@ -187,8 +187,9 @@ func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 // The rest of this file collects the changes that calls make while a Redis replica is attached. The code above turns
 // them into commands.
 
-// SendEffects passes the effects of all later writes to a sink, before the owners of their keys are released. A nil
-// sink turns this off. The view must include all shards. Items created by Load or deleted by Clear are not sent.
+// SendEffects passes the effects of all later writes to a sink, before the owners (shard actors) of their keys are
+// released. A nil sink turns this off. The Space must include all shards. Items created by Load or deleted by Clear are
+// not sent.
 func (s *Space) SendEffects(to replicacmd.Sink) {
 	for _, st := range s.stores {
 		st.tap = nil
@@ -205,8 +206,8 @@ func (s *Space) SendsEffects() bool { return s.tapped() }
 // while holding any one of them.
 func (s *Space) tapped() bool { return s.stores[0].tap != nil }
 
-// tap connects a store to a collector. The collector can't live in a view, because goroutines share views. A goroutine
-// that holds several stores lends the first store's collector to the others.
+// tap connects a store to a collector. The collector can't live in a Space, because goroutines share Spaces. A
+// goroutine that holds several stores lends the first store's collector to the others.
 type tap struct {
 	lent *collector // nil if no write is running
 	own  collector
@@ -268,7 +269,7 @@ func (e *collector) release() {
 }
 
 // HoldEffects buffers effects until ReleaseEffects, so that a transaction from a log stays in one piece even if it
-// takes several calls to Run. The caller must hold all of the view's owners until then.
+// takes several calls to Run. The caller must hold all of the Space's owners until then.
 func (s *Space) HoldEffects() {
 	if s.tapped() {
 		e := s.stores[0].tap.hold()
@@ -311,7 +312,8 @@ func (s *Space) lendTo(c *Call, e *collector) {
 	s.eachStore(c, func(st *store) { e.lend(st.tap) })
 }
 
-// runCollected wraps run for a call that may change keys. A job only changes keys in its last slice.
+// runCollected wraps run for a call that may change keys. A job (a long call that runs in slices) changes keys only in
+// its last slice.
 func (s *Space) runCollected(c *Call) {
 	e := s.storeOf(c).tap.hold()
 	if len(e.taps) < len(s.stores) {

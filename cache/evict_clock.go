@@ -1,9 +1,9 @@
 package cache
 
-// A stamp records an item's last access time in the 24 clock bits of its place. Seconds would be too coarse for a small
-// or busy cache that turns over all its keys in a few seconds, where the newest key would be as likely to be evicted as
-// any other. Milliseconds would wrap around after five hours. So recent accesses get fine stamps, and older ones coarse
-// stamps:
+// A stamp records an item's last access time in the 24 clock bits of its table entry (place). Seconds would be too
+// coarse for a small or busy cache that turns over all its keys in a few seconds, where the newest key would be as
+// likely to be evicted as any other. Milliseconds would wrap around after five hours. So recent accesses get fine
+// stamps, and older ones coarse stamps:
 //
 //	0 .. 2^19-1       fine: 8 ms ticks in the current or previous period; a period lasts 35 minutes
 //	2^19 .. 2^24-1    coarse: seconds, modulo 188 days

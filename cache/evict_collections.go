@@ -21,7 +21,7 @@ func (s *place) collection() bool {
 }
 
 // ratedSize returns the size used to score an item. A collection's size is capped at the mean, because a huge one would
-// otherwise make its owner look the coldest without ever being evicted.
+// otherwise make its owner (shard actor) look the coldest without ever being evicted.
 func (l *lhdStore) ratedSize(pn, i uint32, s *place) int {
 	if s.collection() {
 		return min(l.st.roughSize(pn, i, s), max(1, l.meanBytes))
@@ -29,11 +29,13 @@ func (l *lhdStore) ratedSize(pn, i uint32, s *place) int {
 	return l.st.roughSize(pn, i, s)
 }
 
-// untaggedAge exceeds the age of any item that has been accessed under LHD.
+// untaggedAge exceeds the age of any item that has been accessed under LHD. It is the base age for all other (untagged)
+// items.
 const untaggedAge = 1<<scoreAgeBits - 1
 
-// replaceCollections is the last step of a search. It replaces each chosen collection with one of the oldest keys,
-// which inherits the collection's score.
+// replaceCollections is the last step of a search for eviction candidates. It replaces each chosen collection with one
+// of the oldest sampled keys, which inherits the collection's score. If no key is old enough, the collection is just
+// dropped from the result.
 func (l *lhdStore) replaceCollections() {
 	found, oldest := &l.st.found, l.oldest.best[:l.oldest.n]
 	if len(oldest) == 0 {
@@ -61,7 +63,9 @@ func (l *lhdStore) replaceCollections() {
 			oldest = oldest[1:]
 		}
 	}
-	if found.n == 0 { // other owners have older keys; scored by age alone, ours count as protected
+	// Other owners have older keys. Fall back to our oldest ones, which count as protected because their scores are
+	// just their ages.
+	if found.n == 0 {
 		found.n = copy(found.best[:], oldest)
 	}
 }

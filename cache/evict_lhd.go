@@ -32,8 +32,8 @@ type lhdStore struct {
 	tag      uint32 // already shifted into position; see chooseTag
 	afterLFU bool   // untagged items hold an LFU counter instead of a stamp
 
-	// Counts not yet reported to the shared model. If the model stays locked until the slices are full, further cells
-	// are dropped.
+	// Counts not yet reported to the shared model. progress is how far they advance its logical clock, which is
+	// measured in ticks. If the model stays locked until the slices are full, further cells are dropped.
 	progress     int
 	evictedBytes int64
 	hits, seen   []lhd.Cell
@@ -44,14 +44,14 @@ type lhdStore struct {
 	meanBytes, tickProgress int // derived from those totals, as of the last tick
 
 	// The LHD sweep visits every item and history slot once every lhd.SweepTicks ticks. The debts are the work that is
-	// due, in units of 1/lhd.SweepTicks of a group or slot.
+	// due, in units of 1/lhd.SweepTicks of a history slot or of a group of eight entries in a page.
 	swept                  lhd.Tick // the debts include the ticks up to this one
 	groupDebt, historyDebt int
 	nextGroup              uint32 // numbered across all pages
 
 	recentCost float32 // see expectsBetter
 
-	careful, resting int         // searches left out of carefulSearches and restedSearches
+	careful, resting int         // countdowns; see carefulSearches and restedSearches
 	proposed         []candidate // see propose
 
 	oldest candidates    // oldest keys in the current search, scored by age; see replaceCollections
@@ -63,8 +63,8 @@ const (
 
 	// reportedCells limits how many hits, and how many swept cells, a store buffers for one report to the shared model.
 	reportedCells = 512
-	// sweptReports limits the reports in one periodic sweep. That sweep only has work to do if other stores get all the
-	// traffic.
+	// sweptReports limits how many reports catchUp makes in one call. It only has a backlog to work off if other stores
+	// get all the traffic.
 	sweptReports = 32
 
 	// A cache is far from full while its keys use less than 1/emptyPart of the memory limit.
@@ -125,7 +125,7 @@ func (l *lhdStore) setState(s *place, state lhd.State) { s.setClock(l.tag | uint
 // historyKey returns the hash that identifies a key in the history.
 func historyKey(db int, k *Key) uint64 { return k.Hash + uint64(db)*0x9E3779B97F4A7C15 }
 
-// hit records that a command read an item's value.
+// hit records that a command used an item's value, by reading it or modifying it in place.
 func (l *lhdStore) hit(s *place) {
 	now := l.shared.tick()
 	state, tagged := l.state(s)
@@ -190,7 +190,7 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 		case written.Rewritten():
 			l.setState(s, written)
 		case written.Unread():
-			l.setState(s, state) // restore the old state, which includes the key's kind
+			l.setState(s, state) // restore the old state, which includes the key's lhd.Kind
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 	}
 }
 
-// Each prefix group has its own LHD kinds, so the two packages must agree on the number of groups.
+// Each prefix group has its own lhd.Kind values, so the two packages must agree on the number of groups.
 var _ [lhd.Groups]struct{} = [prefix.Groups]struct{}{}
 
 // setWritten sets the state of an item that was just written. bytes is the length of the new value.
@@ -252,7 +252,7 @@ func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
 		l.evicted = true
 		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
 		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
-			l.publishSize() // the turnover needs to know whether other keys have filled the freed memory
+			l.publishSize() // the model must see whether other keys have filled the freed memory
 			l.report()
 		}
 	}
@@ -311,8 +311,8 @@ func (l *lhdStore) publishSize() {
 	l.shared.bytes.Add(int64(bytes - l.bytes))
 	l.keys, l.bytes = keys, bytes
 	l.meanBytes, l.tickProgress = int(l.shared.meanBytes()), lhd.TickProgress(int(all))
-	// Together, the stores hold back at most half a tick of progress. The cap leaves room in each report for the sweep
-	// work that its progress causes.
+	// Together, the stores hold back at most half a tick of progress. The cap keeps reports frequent enough that each
+	// has room for the cells of the sweep work that has become due.
 	l.reportAt = min(max(1, l.tickProgress/l.st.layout.Owners/2), reportedCells/4)
 	l.reportUsesAt = l.reportAt
 	// With few keys, nearly every access would take the shared lock. A cache that is far from full doesn't need such
@@ -372,7 +372,7 @@ func (l *lhdStore) sweepGroup(p *page, g uint32, now lhd.Tick) {
 	}
 }
 
-// catchUp does LHD's share of the periodic sweep, which also runs on stores without traffic.
+// catchUp is called from the periodic expiration sweep, so that LHD also keeps up on stores without traffic.
 func (l *lhdStore) catchUp(now Millis) {
 	l.shared.measureTicks(now)
 	l.publishSize()
@@ -383,8 +383,9 @@ func (l *lhdStore) catchUp(now Millis) {
 	}
 }
 
-// An LHD score holds the cost of a hit, in byte-ticks, as float32 bits above the item's age. Of two items with equal
-// cost, the older is therefore evicted first. A protected item has a cost of 0.
+// scoreAgeBits is the width of the age field in an LHD score. The score holds the cost of a hit, in byte-ticks, as
+// float32 bits above the item's age. Of two items with equal cost, the older is therefore evicted first. A protected
+// item (see evict_promises.go) has a cost of 0.
 const scoreAgeBits = 16
 
 // sampleGroup implements store.sampleGroup for LHD.
@@ -486,13 +487,15 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 	return found[len(found)-1]
 }
 
-// ownerStretch widens the range of ages over which a standalone node's owners compare their protected keys. Collections
-// and keys with small prefixes outlast the usual protection, and must still be evicted in order of age.
+// ownerStretch widens the range of ages over which a standalone node's owners (shard actors) compare their protected
+// keys. Collections and keys whose prefix uses little memory outlast the usual protection, and must still be evicted in
+// order of age.
 const ownerStretch = 8
 
 // coldness converts a score to milliseconds, the unit in which nodes compare shards, including with nodes that use LRU.
-// The result is the geometric mean of the expected time per hit and the time that LRU takes to replace all keys. The
-// square root also keeps sampling noise from making one shard look much colder than similar ones.
+// For a protected key, the result is based on its age. For any other key, it is based on the geometric mean of the
+// expected time per hit and the time that LRU takes to replace all keys. The square root also keeps sampling noise from
+// making one shard look much colder than similar ones.
 //
 // Each node has its own model, and without hits the expected waits grow with how long the node has been counting. A
 // shard's coldness is therefore capped at what its keys' ages would give under LRU. Otherwise a node that had just
@@ -505,7 +508,7 @@ func (l *lhdStore) coldness(score uint64) Coldness {
 	}
 	ticks := min(float64(score), protection*stretch)
 	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
-		// Adding a third keeps other owners' protected keys below this key's Floor.
+		// Start a third above the protection age, so that other owners' protected keys stay below this key's Floor.
 		ticks = min(protection, float64(l.shared.tick())) * 4 / 3
 		ticks += math.Sqrt(float64(cost/l.shared.meanBytes()) * lhd.TurnTicks)
 		ticks *= stretch

@@ -9,8 +9,8 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// sharedModel is the single lhd.Model for a keyspace. With one model per owner, a node with many cores would learn
-// slowly, and could not compare keys across owners.
+// sharedModel is the single lhd.Model for a keyspace. With one model per owner (shard actor), a node with many cores
+// would learn slowly, and could not compare keys across owners.
 //
 // Commands never wait for another owner here. Each owner buffers its counts, adds them when it finds the lock free, and
 // reads the results from atomic fields.
@@ -76,8 +76,9 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 	return true
 }
 
-// forgetTurnover is called when ages were loaded from a file. Keys are then evicted by age until a quarter of the
-// memory has been written.
+// forgetTurnover resets the lhd.Turnover, which tracks how quickly the memory is being rewritten. It is called when the
+// keys' ages come from a file or from log replay. Keys are then evicted by age until a quarter of the memory has been
+// written.
 func (m *sharedModel) forgetTurnover() { m.adoptTurnover(nil) }
 
 // adoptTurnover is called when ages came from another replica. Replaying a log produces no hits, so this node's own

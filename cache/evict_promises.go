@@ -47,8 +47,8 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 		case free < 0:
 			l.resting = 0
 			return
-		// Before the first eviction, finding only protected keys says nothing about later searches, so don't start
-		// resting.
+		// Before the first eviction, finding only protected keys says nothing about later searches, so don't limit
+		// those to one round.
 		case l.resting > 0, round >= searchRounds && !l.evicted:
 			return
 		case round >= searchRounds:

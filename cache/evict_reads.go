@@ -24,7 +24,7 @@ const missedRead = 1
 // readList holds a store's reads since the last call to Space.TakeReads.
 type readList struct {
 	bytes []byte // reads beyond the capacity are dropped; the hottest keys tend to come first
-	since uint32 // the stamp when the list was started
+	since uint32 // the LRU timestamp at which the list was started
 
 	// Under LHD, the first hit in the previous list and in this one. Other replicas may not have received them yet.
 	earlierHit, firstHit listedHit
@@ -39,7 +39,8 @@ type listedHit struct {
 const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // maximum size of an entry, excluding its key
 
 // TakeReads returns the list of reads since the previous call, for other replicas to pass to HearReads. The next list
-// is built in the capacity of next, and a nil next stops the recording. The Space must have a single owner.
+// is built in the capacity of next, and a nil next stops the recording. The Space must have a single owner (shard
+// actor).
 func (s *Space) TakeReads(now Millis, next []byte) (list []byte) {
 	st := s.stores[0]
 	list, st.reads = st.reads.bytes, readList{bytes: next[:0], since: st.stamp(now), earlierHit: st.reads.firstHit}

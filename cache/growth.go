@@ -29,7 +29,8 @@ func (s *Space) Growth(c *Call) (g Growth) {
 	if script {
 		stored = 3 // skip the script's source and the number of keys
 	}
-	// A job or an answered call has already been admitted.
+	// Besides calls that need no memory, skip those that were already admitted: a call that is running in slices, and
+	// one that its origin has answered.
 	if !script && cmd.Flags&DenyOOM == 0 || c.Job != nil || c.Answered() {
 		return g
 	}
@@ -60,8 +61,8 @@ func (s *Space) Growth(c *Call) (g Growth) {
 }
 
 // Adds uses the current values to estimate a lower bound on the bytes that a call adds to a key, not counting its
-// arguments. It also returns that key. Replicas may disagree on the result, so only a proposer uses it; see
-// Tally.Foresee.
+// arguments. It also returns that key. Replicas may disagree on the result, so only the node that proposes the log
+// entry uses it; see Tally.Foresee.
 func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 	if !c.Cmd.Has(KeepsSource) && !c.Cmd.hasPrivate(unites) {
 		if bytes = s.padding(c); bytes > 0 {

@@ -21,7 +21,7 @@ func (f *frozenBudgets) of(script *Call) budgetRules {
 	return &f.level9
 }
 
-// level7Budget limits only what a script adds to keys, and only once measuring has started.
+// level7Budget limits only what a script adds to keys, and only once the script is being measured; see scriptUsage.
 type level7Budget struct{ scriptUsage }
 
 func (b *level7Budget) begin(g *Gain, script *Call, bound Mebibytes) { b.start(g, script, bound) }
@@ -149,15 +149,16 @@ func (b *level8Budget) run(s *Space, c *Call, cost Cost, replaced int64) bool {
 	if !b.runClaimed(s, c, cost, replaced, b.full) {
 		return false
 	}
-	if !c.needsNoClaim() && !c.Cmd.Has(GetsStrings) { // the script joins the parts of the reply, which may be copies
+	// Count the reply twice, because the script joins its parts, which may be copies.
+	if !c.needsNoClaim() && !c.Cmd.Has(GetsStrings) {
 		b.reply *= 2
 	}
 	return true
 }
 
-// level9Budget differs from scriptBudget when the keys are at their ceiling or the entry is overdrawn. It then rejects
-// the first write of a script that looks like a producer, meaning one that adds data before it has read any element of
-// a key.
+// level9Budget differs from scriptBudget when the keyspace is so large that only the server's reserve is left (the
+// ceiling), or when the log entry is far over its memory bound (overdrawn). It then rejects the first write of a script
+// that looks like a producer, meaning one that adds data before it has read any element of a key.
 type level9Budget struct {
 	scriptBudget
 	refuses bool

@@ -45,8 +45,9 @@ type Mebibytes uint32
 // Bytes returns the amount in bytes.
 func (m Mebibytes) Bytes() int64 { return int64(m) << 20 }
 
-// exhausted is a sentinel bound, not a size. A log entry uses it to say that the keys have reached their ceiling, and
-// Call.Spare then holds what is left of the server's reserve. Usable converts the pair to real sizes.
+// exhausted is a sentinel bound, not a size. A log entry uses it to say that the keys have reached their ceiling, the
+// size above which only the server's reserve is left. Call.Spare then holds what remains of that reserve. Usable
+// converts the pair to real sizes.
 const exhausted Mebibytes = 1
 
 // Usable returns the effective Call.Bound and Call.Spare for the bound m. They equal m and spare unless m is the
@@ -133,7 +134,8 @@ func (c *Call) fits() bool { return c.Tally == nil || c.claim().fits() }
 
 // refuse writes the error reply for a command that exceeded its bound.
 func (c *Call) refuse() {
-	if j := c.Job; j != nil && j.prepares { // it had only part of the bound, so rerun it in its transaction
+	// A job that ran ahead of its transaction had only part of the bound, so make it run again in the transaction.
+	if j := c.Job; j != nil && j.prepares {
 		j.changed.Store(true)
 	}
 	c.Reply.Error(Outgrown.Fault(c))
@@ -148,8 +150,9 @@ func (c *Call) needs(working, kept int) bool {
 	return fits
 }
 
-// lengthens calls needs for a string or module value that will grow to at least length bytes. The item may be zero.
-// Whether the value has to be reallocated depends on its history, so the claim assumes that it does.
+// lengthens calls needs for a string or module value that will grow to at least length bytes. Pass the zero item if the
+// key does not exist. Whether the value has to be reallocated depends on its history, so the claim assumes that it
+// does.
 func (c *Call) lengthens(it item, length int) bool {
 	if c.Tally == nil {
 		return true
@@ -209,7 +212,7 @@ func storedBytes(kind Kind, e *rdb.Element) int {
 type Tally struct {
 	sums
 
-	claim    claim      // for the running command, unless it is a job
+	claim    claim      // for the running command, unless that is a Job, which has its own claim
 	built    *builtKeys // may be nil
 	deleted  int64      // bytes that the current transaction deleted but that are not freed yet
 	spent    bool       // scripts have used a significant part of the bound
@@ -238,7 +241,8 @@ const errStopped = "OOM command not allowed: an earlier command of the transacti
 	"memory, so the later writes have not run"
 
 // limits returns an empty claim with the limits for the next command. Even if earlier commands have used up the bound,
-// a small command still gets a little room, because it may come from a different client.
+// a small command still gets a little room, because it may come from a different client. That ends when the entry is
+// minRoom over its bound.
 func (t *Tally) limits(c *Call) claim {
 	if c.Bound == 0 || c.Cmd.Handler != nil || !c.Amplifies() {
 		return claim{}

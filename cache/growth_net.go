@@ -7,7 +7,8 @@ import (
 )
 
 // A script or transaction that is aborted between two writes may have removed a job from a queue without storing it
-// anywhere. So the bound limits only net growth, which makes moving data free. This file counts what gets removed.
+// anywhere. So a log entry's memory bound (see growth_limit.go) limits only net growth, which makes moving data free.
+// This file counts what gets removed.
 
 // netLevel is the first feature level at which the bound limits net growth.
 const netLevel = 9
@@ -74,10 +75,11 @@ const oldFrom = 16 << 10
 func (t *Tally) beginNet(s *Space, c *Call) {
 	switch {
 	case c.Marks&Joined == 0:
-		// What earlier clients deleted is left for the sweep to free, so this client can't use it yet.
+		// What earlier clients deleted is left for the periodic sweep to free, so this client can't use it yet.
 		t.added, t.deleted = max(t.added, 0), 0
 	case c.Amplifies():
-		// The memory doesn't have to be freed until now, so a transaction that adds nothing never waits for that.
+		// Free the deleted memory only when a command may need it, so that a transaction that adds nothing doesn't wait
+		// for that.
 		s.freeGarbage(c, t.deleted)
 		t.deleted = 0
 	}

@@ -200,8 +200,8 @@ func (b *scriptBudget) run(s *Space, c *Call, cost Cost, replaced int64) bool {
 
 func (b *scriptBudget) longestReply() int64 { return b.room + b.spare }
 
-// writeEstimated runs a write for a script that is not being measured yet. It charges for everything that the write
-// brings, and credits removed data when its size is cheap to determine.
+// writeEstimated runs a write for a script that is not being measured yet (see scriptUsage). It charges for all of the
+// data that the write stores, and credits removed data when its size is cheap to determine.
 func (b *scriptBudget) writeEstimated(s *Space, c *Call, cost Cost) (fits bool) {
 	var removed int64
 	switch cmd := c.Cmd; {
@@ -265,7 +265,7 @@ func (b *scriptBudget) allows(s *Space, now Millis, bytes int64) bool {
 	b.measureLarge(s, now)
 	if b.own.added+bytes > b.room {
 		b.copied = b.mayCopy()
-	} else { // it is moving data; with a tiny room, we would remeasure a long queue every few jobs
+	} else { // the script is just moving data; with a tiny room, we would remeasure a long queue every few jobs
 		b.tolerance = min(2*b.tolerance+smallRoom, unmeasuredBytes)
 	}
 	b.own.exceeded = b.own.added+bytes > b.room+b.copied
@@ -278,5 +278,5 @@ func (b *scriptBudget) mayCopy() int64 {
 	if b.read == 0 || b.gain.Held == nil {
 		return 0
 	}
-	return max(b.copied, min(2*b.read, b.gain.Held(0))) // a short element weighs twice its length in the reply
+	return max(b.copied, min(2*b.read, b.gain.Held(0))) // a short element counts twice as much in a key as in a reply
 }

@@ -21,7 +21,7 @@ type scriptUsage struct {
 
 	measured  bool
 	written   []writtenKey      // keys that the current command may change
-	large     map[gainKey]int64 // sizes of the large containers written; bounded by the script's steps
+	large     map[gainKey]int64 // sizes of the large containers written; the script's step limit bounds their number
 	estimated int64             // part of own.added estimated for large containers since they were measured
 }
 
@@ -36,7 +36,8 @@ type writtenKey struct {
 	size int64
 }
 
-// An entry's writes may come from many clients, so each one keeps some room even if the others have used up the bound.
+// A log entry's writes may come from many clients, so each script gets a minimum room even if earlier ones have used up
+// the bound.
 const (
 	minRoom        = 1 << 20  // while no script in the entry has exceeded its room
 	smallRoom      = 64 << 10 // after one has
@@ -102,7 +103,7 @@ func (u *scriptUsage) prepareWrite(s *Space, c *Call, cost *Cost) (builds bool) 
 func (c *Command) appends() bool { return c.hasPrivate(patchesString) && c.Reach == 0 }
 
 // needsMeasuring records how much memory the script's work so far could have added, and reports whether that is too
-// much to rely on an estimate. The caller sets large if it already knows that it is.
+// much to rely on an estimate. If large is set, the caller already knows that the script must be measured.
 func (u *scriptUsage) needsMeasuring(large bool) bool {
 	u.own.uncounted = u.gain.Spent() * bytesPerWork
 	free := int64(unmeasuredBytes)
@@ -241,7 +242,7 @@ func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 // after accounts for the changes to the keys that before recorded. builds says whether the call may have replaced their
 // values.
 func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
-	brought := int64(c.Reply.Len()) // the reply contains the element that LMOVE added
+	brought := int64(c.Reply.Len()) // include the reply, because it holds the element that LMOVE added
 	for _, arg := range c.Args[1:] {
 		brought += gainPerElement + int64(len(arg))
 	}

@@ -99,8 +99,8 @@ func countFields(v *types.Container, now Millis) int {
 	return living
 }
 
-// replyLiving implements hashPart.reply for an expiring hash. The remainder is encoded as of the call's time, because
-// the reply header already contains the count.
+// replyLiving implements hashPart.reply for an expiring hash. If the rest of a long reply is encoded later, it still
+// uses the call's time, because the reply header already contains the count.
 func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
 	living, expired := v.AsExpiringHash().Count(c.Now)
 	s.examined(c, expired*compareWork)
@@ -119,7 +119,8 @@ type livingFields struct {
 	next, end int // ranks, counting expired fields too
 }
 
-// encode is an encoder that resumes where its previous call stopped.
+// encode implements the encoder function type. It ignores the rank argument, and resumes where its previous call
+// stopped.
 func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, maxBytes int) (done int) {
 	v.AsExpiringHash().Each(l.next, l.end-l.next, func(field, value []byte, deadline Millis) bool {
 		if l.next++; lives(deadline, l.now) {
@@ -148,7 +149,8 @@ func (p *pick) pickLiving(s *Space, c *Call, h *types.ExpiringHash) {
 	})
 }
 
-// HSCAN returns an expiring hash with up to wholeScan fields in a single reply, as it does for a small plain hash.
+// wholeScan is the maximum number of fields for which HSCAN returns a hash that has field TTLs in a single reply, as it
+// does for a small plain hash.
 const wholeScan = 512
 
 // scanLiving implements elementScan.run for an expiring hash.
@@ -165,8 +167,8 @@ func (e *elementScan) scanLiving(s *Space, c *Call, h *types.ExpiringHash, visit
 	})
 }
 
-// The following functions fill the expiring hash's row in kinds. They include expired fields, because those are deleted
-// through the log on all replicas.
+// The following functions implement the expiring hash's entry in the kinds table. They include expired fields, because
+// those are deleted through the log on all replicas.
 
 func expiringHashForm(v *types.Container) rdb.Type { return formAt(v.AsExpiringHash(), 0) }
 

@@ -244,7 +244,7 @@ type fieldOptions struct {
 	deadline Millis
 	other    bool // PERSIST for HGETEX, or KEEPTTL for HSETEX
 
-	fnx, fxx bool // none of the fields may exist, or all of them must
+	fnx, fxx bool // FNX: none of the fields may exist; FXX: all of them must
 	nx, xx   bool // the same conditions on the key, as in Valkey
 }
 
@@ -316,7 +316,7 @@ func (e *fieldEditor) getAndExpire(c *Call) {
 	c.Reply.Array(len(o.fields))
 	var ahead forecast
 	for i, field := range o.fields {
-		// If the fields are being deleted, the reply can't repeat a value.
+		// Skip the size forecast if the fields are being deleted, because the reply then can't repeat a value.
 		if ahead.due(c) && (!o.expires || o.deadline > c.Now) {
 			c.Reply.Expect(copiedFields(&e.Container, o.fields[i:], c.Now, e.Rest))
 		}

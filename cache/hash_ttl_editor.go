@@ -56,7 +56,7 @@ func (e *fieldEditor) note(to *fieldEvent, name string, field []byte) {
 	e.store().noteField(to, name, field)
 }
 
-// get returns a live field's value and deadline. If the call is a job, it may pause first.
+// get returns a live field's value and deadline. If the call is a job (it runs in slices), it may pause first.
 func (e *fieldEditor) get(field []byte) (value []byte, deadline Millis, ok bool) {
 	e.Rest(findWork)
 	return getField(&e.Container, field, e.c.Now)
@@ -122,8 +122,8 @@ func (e *fieldEditor) lacksDeadlines() bool {
 	return first == 0
 }
 
-// needsConversion claims the memory for converting the hash, and reports whether it fits. It only samples the fields,
-// because a hash may lose and regain its only deadline over and over.
+// needsConversion claims the memory needed to convert the hash, and reports whether the claim fits. It estimates that
+// from a sample of the fields to stay cheap, because a hash may lose and regain its only deadline over and over.
 func (e *fieldEditor) needsConversion() bool {
 	it, found := e.s.find(e.c, &e.c.Keys[0])
 	if !found {

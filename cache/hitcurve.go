@@ -11,15 +11,16 @@ import (
 // method. For a key outside the sample, the cost to a command is one comparison.
 
 const (
-	// A keyspace's owners together track trackedKeys keys, in about 350 KB. Each tracks at least minTrackedKeys.
+	// A keyspace's owners (shard actors) together track up to trackedKeys keys, in about 350 KB. Each has room for at
+	// least minTrackedKeys.
 	trackedKeys    = 8192
 	minTrackedKeys = 128
 
 	// curveAging is the interval at which the window of counted reads is halved.
 	curveAging Millis = 60 * 60_000
 
-	// minCurveRoom is the fraction of a size that must be left for evictable keys for the size to appear in the curve,
-	// because that amount is only an estimate.
+	// minCurveRoom is the minimum fraction of a memory size that must be left for evictable keys. Sizes with less are
+	// omitted from the curve, because the amount left is only an estimate.
 	minCurveRoom = 0.05
 )
 
@@ -39,8 +40,9 @@ func (st *store) readTotals() hitcurve.Totals {
 
 func curveKey(db int, k *Key) hitcurve.Key { return hitcurve.Key{Hash: k.Hash, DB: db} }
 
-// Awaits records that a call that has not run yet will have to wait for k's origin. For a read, this counts as one
-// miss, and trackRead cancels out the call's later lookups. A write counts only if it reads the key, as GETEX does.
+// Awaits records that a call, which has not run yet, will have to wait for k to be loaded from its origin. For a read,
+// this counts as one miss, and trackRead cancels out the call's later lookups. A write counts as a miss only if it
+// reads the key, as GETEX does.
 func (s *Space) Awaits(c *Call, k *Key) {
 	if k.awaited || c.Cmd.Flags&Write != 0 {
 		k.awaited = true
@@ -58,7 +60,7 @@ func (s *Space) Awaits(c *Call, k *Key) {
 	k.awaited = true
 }
 
-// trackRead records a read of a key that is tracked or was awaited. On a miss, the item is zero.
+// trackRead records a read of a key that is tracked or was awaited. For a miss, pass the zero item.
 func (st *store) trackRead(c *Call, k *Key, it item) {
 	switch key := curveKey(c.DB, k); {
 	case k.awaited && c.Cmd.Flags&Write != 0:
@@ -109,7 +111,7 @@ func (st *store) foldCurveIfDue(now Millis) {
 	}
 }
 
-// ageCurve does the hit curve's share of the periodic sweep.
+// ageCurve is called from the periodic sweep. Once per curveAging, it halves the window of counted reads.
 func (st *store) ageCurve(now Millis) {
 	if period := now / curveAging; period != st.curvePeriod {
 		st.curvePeriod = period

@@ -42,9 +42,9 @@ func (x *Index) TakeUse() bool { return x.def.TakeUse() }
 // UnstemmedLanguage returns the index's LANGUAGE if stemming is not available for it, and "" otherwise.
 func (x *Index) UnstemmedLanguage() string { return x.def.UnstemmedLanguage() }
 
-// SetIndexes sets the indexes for all of the Space's owners, in time independent of the number of keys. An index
-// created by the same command as an existing one keeps its contents. The others are filled by [Space.BuildIndexes] or
-// by the first search.
+// SetIndexes sets the indexes for all of the Space's owners (shard actors), in time independent of the number of keys.
+// An index created by the same command as an existing one keeps its contents. The others are filled by
+// [Space.BuildIndexes] or by the first search.
 func (s *Space) SetIndexes(all []*Index) {
 	for _, st := range s.stores {
 		if st.indexes == nil {
@@ -95,8 +95,10 @@ type indexes struct {
 
 // storeIndex holds one index's contents in one store.
 type storeIndex struct {
-	def   *search.Definition
-	parts []*indexPart // indexed by home number; nil or absent until first used
+	def *search.Definition
+	// parts is indexed by the number of the home, which is the shard whose tables hold a key (see split.go). An element
+	// is nil or absent until it is first used.
+	parts []*indexPart
 }
 
 // indexPart holds one index's contents in one shard.
@@ -138,7 +140,7 @@ func (ix *indexes) set(all []*Index) {
 		if x == nil {
 			x = new(storeIndex)
 		}
-		x.def = wanted.def // an equal but older definition would not report its uses
+		x.def = wanted.def // NoteUse must reach the caller's definition, not an equal older one
 		kept, defs = append(kept, x), append(defs, x.def)
 	}
 	for _, x := range ix.all {

@@ -13,8 +13,8 @@ import (
 )
 
 // moduleTypes lists the types whose values have kindModule. The first byte of such a value is its index in this list,
-// and snapshots store the index for JSON. A new type needs an entry here, and its commands must be added to
-// moduleCommands.
+// and JSON's index must not change because snapshots store it. A new type needs an entry here, and its commands must be
+// added to moduleCommands.
 var moduleTypes = checkedTypes(json.Type, bloom.Type)
 
 // checkedTypes panics if a type's name can't be encoded in an RDB file, so that the program fails at startup rather
@@ -44,8 +44,8 @@ func (it item) moduleNumber() int {
 	return int(it.from(0)[0])
 }
 
-// from returns a kindModule value's stored bytes, starting at offset. If the value has patches, the result stops at the
-// end of that piece.
+// from returns a kindModule value's stored bytes, starting at offset. If the value has copy-on-write patches (see
+// patch.go), the result stops at the end of the piece that contains offset.
 func (it item) from(offset int) []byte {
 	if b := it.patched(); b != nil {
 		return b.piece(offset / pieceBytes)[offset%pieceBytes:]
@@ -124,7 +124,7 @@ func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	return moduleValue(stored), nil
 }
 
-// moduleValue wraps the bytes of a kindModule value. If there are at least resp.OwnedBytes, nobody may modify them
+// moduleValue wraps the bytes of a kindModule value. If stored is at least resp.OwnedBytes long, nobody may modify it
 // afterwards. A value that commands edit in place is copied, because a shared one would accumulate patches.
 func moduleValue(stored []byte) value {
 	return value{b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed}
@@ -195,8 +195,8 @@ type moduleCall struct {
 	dropped         resp.Reply
 }
 
-// moduleCall prepares the owner's reusable moduleCall for c. A job gets its own, because other calls run while it is
-// paused.
+// moduleCall prepares the store's reusable moduleCall for c. A job (a call that runs in slices) gets its own, because
+// other calls run while it is paused.
 func (s *Space) moduleCall(c *Call) *moduleCall {
 	st := s.storeOf(c)
 	m := &st.module
@@ -270,7 +270,7 @@ func (m *moduleCall) TakesLong() bool {
 		return false
 	}
 	if len(c.Keys) == 1 && m.value.Exists() {
-		return m.s.takesLong(c, jobFrom) // undoes the counted hit
+		return m.s.takesLong(c, jobFrom) // also undoes the hit that Find counted
 	}
 	c.long = true
 	return true
@@ -347,7 +347,7 @@ func (v *openedValue) At(offset int) []byte { return v.it.from(offset + 1) }
 func (v *openedValue) Edit(offset int) []byte {
 	if !v.edited {
 		v.m.write()
-		v.it.change() // a cut may be sharing the value
+		v.it.change() // a snapshot may be sharing the value
 		v.m.s.changed(v.m.c, v.k)
 		v.edited = true
 	}

@@ -14,8 +14,8 @@ import (
 // FirmPrefix precedes the type in a Load whose deadline is firm. It may appear in logs at level 5 and above.
 const FirmPrefix = "firm-"
 
-// firmPlaces holds the firm flag for each place in a page. The flags are stored outside the pages because a place has
-// no spare bit and most servers have no origins. A flag is valid only if metaDeadline is set.
+// firmPlaces holds the firm flag for each place (table entry) in a page. The flags are stored outside the pages because
+// a place has no spare bit and most servers have no origins. A flag is valid only if metaDeadline is set.
 type firmPlaces [pagePlaces / 64]uint64
 
 // firmPlacesBytes is the memory per element of store.firm, including map overhead.

@@ -16,8 +16,8 @@ type Stall struct {
 }
 
 // Loan is the result of an origin load, lent to a single reader. The value was current at some point after the read
-// began, so it is a correct answer even if the cache never stored it or has since dropped it. Without loans, a row that
-// changes during every load could never be read.
+// began, so it is a correct answer even if the cache never stored it or has since dropped it. Without loans, a database
+// row that changes during every load could never be read.
 type Loan struct {
 	Key   *Key
 	Value [][]byte    // type and value arguments for Load; nil if the origin doesn't have the key

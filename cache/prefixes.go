@@ -11,8 +11,8 @@ import (
 // result, and LHD uses it to protect small prefixes. A read that is not sampled costs one decrement.
 
 const (
-	// Together, a keyspace's owners look at the sizes of about scannedKeys keys, and copy the names of about
-	// sampledNames.
+	// Together, a keyspace's owners (shard actors) look at the sizes of about scannedKeys keys, and copy the names of
+	// about sampledNames.
 	scannedKeys  = 16384
 	sampledNames = 2048
 
@@ -26,8 +26,8 @@ const (
 	// The keys are resampled every samplePeriod if 1/64 of them have changed, and after sampleAge otherwise.
 	samplePeriod Millis = 1000
 	sampleAge    Millis = 10_000
-	// Resampling within a period requires that 1/8 of the keys have changed, and a minimum number of changes. That
-	// minimum doubles each time, from minChanges up to maxChanges.
+	// Resampling within a period requires a minimum number of changes, which doubles each time, from minChanges up to
+	// maxChanges. In addition, 1/8 of the keys must have changed, or their memory must have grown by a quarter.
 	minChanges, maxChanges = 64, 1 << 20
 )
 
@@ -191,8 +191,8 @@ func (p *prefixSampler) sampleKeys(sample *prefix.Sample[prefix.Size]) {
 	})
 }
 
-// eachPage visits one random page that has keys out of every stride pages. It picks the same pages until the next
-// renew.
+// eachPage picks a random starting point in every run of stride pages, and visits the first page that is in use from
+// there to the end of the run. It uses the same starting points until the next renew.
 func (p *prefixSampler) eachPage(stride uint32, visit func(pn uint32)) {
 	st, r := p.st, draws(p.changes)
 	for first := uint32(0); first < st.pageEnd; first += stride {
@@ -258,7 +258,7 @@ func (s *Space) PrefixesFor(visible func(prefix string) bool) []PrefixRow {
 	return shared.census.RowsFor(visible)
 }
 
-// ResetPrefixCounts zeroes the counters that Prefixes reports. The caller must hold the tokens of all shard actors.
+// ResetPrefixCounts zeroes the counters that Prefixes reports. The caller must hold all shard actors.
 func (s *Space) ResetPrefixCounts() {
 	for _, st := range s.stores {
 		st.prefixes.events.Reset()

@@ -44,8 +44,8 @@ const errDecoded = "OOM command not allowed: the list is compressed, and a raw c
 	"machine has left. Read it in parts with LRANGE"
 
 // machineHolds reports whether there is enough memory for the call to keep this many decoded bytes. A logged write is
-// limited by its bound instead, because all replicas must make the same decision. A transaction that writes may go on
-// to delete the value, so it always gets its copy.
+// limited by its entry's memory bound instead, because all replicas must make the same decision. A transaction that
+// writes may go on to delete the value, so it always gets its copy.
 func (c *Call) machineHolds(bytes int) bool {
 	inLog := c.Level != 0 || c.Marks&Legacy != 0
 	if inLog && c.Cmd.Flags&Write != 0 || c.amidWrites || c.Reply.Bounds == nil {

@@ -110,7 +110,8 @@ func foreseeSearch(m meter) (int64, bool) {
 
 func foreseeRestore(m meter) (int64, bool) { return int64(len(m.call.Args[3])) * compareWork, true }
 
-// For a sorted set with up to fewMembers members, inRange just returns the length, which is faster than searching.
+// fewMembers is the maximum size of a sorted set for which inRange just returns the length, which is faster than
+// searching.
 const fewMembers = 128
 
 // inRange returns an upper bound on the members selected by the range that follows the call's i-th key.

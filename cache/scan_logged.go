@@ -21,7 +21,7 @@ const (
 	loggedScanLevel   = 5
 	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor for position 0; all cursors are below 10^14
 
-	randomKeyChoices = 8  // evens out the gaps between positions
+	randomKeyChoices = 8  // RANDOMKEY picks among this many keys, to even out the gaps between positions
 	orderedAtOnce    = 32 // number of keys that are looked up together
 )
 

@@ -158,8 +158,8 @@ func (m meter) probes(k *Key, each Work) {
 		m.spend(it.extent().work(each) * sources)
 		return
 	}
-	// Charge less for a small key, so that after a script's discount the total does not exceed the cost at earlier
-	// levels.
+	// Charge less for a small key, so that the total does not exceed the cost at earlier levels once the script engine
+	// has applied its discount.
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
 	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
@@ -263,7 +263,8 @@ func (m meter) stored() {
 // renameWork.
 const annexLevel = 6
 
-const renameWork = 2_000_000 // copying a container that is just too small for an annex
+// renameWork is the cost of copying a container that is just too small to have its own arena (annex).
+const renameWork = 2_000_000
 
 // rename charges for a copy unless both keys are in the same slot, because otherwise they may have different owners on
 // some node. It ignores spread-keys, which may differ between replicas before the first split.
@@ -386,8 +387,8 @@ func (x *extent) add(element []byte) {
 	x.bytes += len(element)
 }
 
-// work returns the cost of reading all bytes and spending each on every element. A command with a higher cost per
-// element also hashes or compares the bytes, so it pays more for those too.
+// work returns the cost of reading all bytes and processing every element, where each is the cost per element. A
+// command with a higher cost per element also hashes or compares the bytes, so it pays more for those too.
 func (x extent) work(each Work) Work {
 	return x.elements*each + x.bytes/bytesPerWork*(1+each/combineWork)
 }

@@ -42,7 +42,7 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 	}
 }
 
-// freeContainers frees the memory of deleted containers, doing as much work as the given number of Free slices.
+// freeContainers frees the memory of deleted containers. It frees at most slices batches of freeBlocks blocks.
 func (st *store) freeContainers(slices int) {
 	for range slices {
 		freed := st.containers.Store.Free(freeBlocks)

@@ -5,8 +5,9 @@ import (
 	"duva/cache/types"
 )
 
-// Scripts in level 3 log entries must see the memory usage of a set with keys, even though loading a snapshot makes the
-// set bare. See types.Set.AddKeys.
+// A small set may be bare, which means that it doesn't store its members' hashes (keys). Scripts in level 3 log entries
+// must see the memory usage of a set with keys, even though loading a snapshot makes the set bare. See
+// types.Set.AddKeys.
 
 // addKeysForLegacy converts the bare sets used by a level 3 write into sets with keys. It stores them immediately,
 // because their blocks would be lost if the command changed nothing.

@@ -65,5 +65,5 @@ func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
 	w.Finish()
 }
 
-// maxPartCount limits the COUNT of a shardscan, which runs in a single turn, to about 0.5 ms of work.
+// maxPartCount limits the COUNT of a shardscan, which runs without yielding, to about 0.5 ms of work.
 const maxPartCount = 4000

@@ -31,9 +31,12 @@ type sortLoads struct {
 	asked    []Key
 	errReply string
 
-	absent map[string]uint32 // keys that the origin doesn't have, with Writes; the cache may forget a miss too soon
+	// absent maps each key that its origin doesn't have to the value of Writes at that time. The cache's own record of
+	// a miss may be gone before the last key is loaded.
+	absent map[string]uint32
 
-	sources map[*Key]uint64 // argument keys that existed at the last check, with their owners' eviction counts
+	// sources maps each argument key that existed at the last check to its store's eviction count at that time.
+	sources map[*Key]uint64
 
 	surveys, loads, maxMissing int // maxMissing is the most keys missing in one survey
 }
@@ -67,8 +70,8 @@ func (s *Space) SortsRows(c *Call) bool {
 	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
 }
 
-// LoadSorted requests the keys that SORT patterns refer to from their origins, for the call first or the transaction
-// that starts with it. The keys in the calls' arguments must already be loaded. If the result is Unknown, the calls
+// LoadSorted asks the origins for the keys that SORT patterns refer to. It covers the call first or, in a transaction,
+// all calls from first on. The keys in the calls' arguments must already be loaded. If the result is Unknown, the calls
 // must run before any other write.
 func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, errReply string) {
 	end := first.Next

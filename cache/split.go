@@ -10,14 +10,14 @@ import (
 
 // A shard divides its tables before it splits. Its children exist from then on, but only as homes for keys: their dicts
 // and indexes still count as the parent's. The first child's keys stay where they are. A walk in hash order moves the
-// places of all other keys, while the records stay in their slabs. A key's slot and hash therefore determine which dict
-// holds it, and a lookup reads only one table.
+// table entries (places) of all other keys, while the records stay in their slabs. A key's slot and hash therefore
+// determine which dict holds it, and a lookup reads only one table.
 
 // division is a shard's state from the first call to Divide onward.
 type division struct {
 	children []*shard
 	bounds   [singleChildren - 1]int32 // the last slots of the first two children
-	passed   []uint64                  // the walk's position in each database; scanEnd is implied past the end
+	passed   []uint64                  // the walk's position by database; scanEnd for databases beyond the slice
 	split    bool
 }
 
@@ -68,7 +68,7 @@ func (sh *shard) descend(db int, k *Key) *shard {
 // The shard then stays divided, whatever happens to its keys. Divide does not change the effect of any command.
 func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
 
-// maxCopied is how much memory a cut's copies may use before the walk should pause.
+// maxCopied is how much memory the copies made for a cut (a copy-on-write view) may use before the walk should pause.
 const maxCopied = 4 << 20
 
 // CutsLag reports whether Divide should wait for a present shard's cuts to catch up. Divide copies each item that it

@@ -10,9 +10,9 @@ import (
 	"duva/cache/types"
 )
 
-// An owner refers to its records, blobs and elements by 32-bit numbers. Each ceiling is far enough below overflow to
-// leave room for all commands that were already accepted. Besides the ceilings on keys and elements, there is one on
-// slab chunks; see slab.Allocator.Exhausted.
+// An owner (shard actor) refers to its records, blobs and elements by 32-bit numbers. Each ceiling is far enough below
+// overflow to leave room for all commands that were already accepted. Besides the ceilings on keys and elements, there
+// is one on slab chunks; see slab.Allocator.Exhausted.
 const (
 	// mostKeys is the maximum number of keys per owner, and also of blobs, whose numbers have 31 bits. With many more
 	// keys, pages would reach maxDepth by chance.

@@ -10,8 +10,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// A cut for a snapshot takes compressed values without decoding them; see package dictsnapshot. In Items, such a value
-// is encoded as
+// storedHeader is the size of the piece count that precedes a compressed value in Items. A cut (copy-on-write view) for
+// a snapshot takes such values without decoding them; see package dictsnapshot. They are encoded as
 //
 //	| number of pieces (4) | body |
 //
@@ -50,8 +50,8 @@ var recordForms = [...]dictsnapshot.Form{
 	training.String: dictsnapshot.String, training.Hash: dictsnapshot.SmallHash, training.Document: dictsnapshot.Document,
 }
 
-// addCompressed adds an item other than a large container if it is compressed, or is accounted as compressed while
-// warm. It reports whether it added the item.
+// addCompressed adds an item other than a large container if it is compressed, or is warm (temporarily decompressed)
+// but still accounted as compressed. It reports whether it added the item.
 func (l *Items) addCompressed(it item, db, level int) bool {
 	st := it.d.st
 	var p dictsnapshot.Piece
@@ -146,7 +146,7 @@ func (v *viewed) takeLeaves(into *Items, bytes int) {
 		into.addPiece(&p)
 		v.rank = leaf.To
 		raw += p.RawLength
-		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes each part in one turn
+		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes each part without yielding
 	}
 	if v.rank < v.view.Len() {
 		into.endStored(rdb.TypeStoredPart, first, pieces)

@@ -46,7 +46,9 @@ const (
 	retimesKey privateTraits = 1 << iota // changes only its key's deadline
 
 	retimesFields // changes only the deadlines of fields
-	describesItem // is about the cached item or its TTL, so it involves an origin only if that is entire
+	// describesItem commands are about the cached item or its TTL. They involve an origin only if it has the key's TTL
+	// too; see Origins.Entire and HoldsDeadlines.
+	describesItem
 	upkeep        // is issued by the shard actor, and never needs a key from an origin
 	unrecorded    // writes keys whose origins already have the values
 	conditional   // needs the old value, even though KeyAccess doesn't say so
@@ -110,7 +112,7 @@ func (c *Command) facts() *Command {
 	return c
 }
 
-// inherit fills in those properties for a command that is being added to a Table.
+// inherit copies the traits and related properties from c.facts() to a command that is being added to a Table.
 func (c *Command) inherit() {
 	from := c.facts()
 	c.Traits, c.DatabaseAt = from.Traits|inTable, from.DatabaseAt

@@ -9,8 +9,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// This file converts an item's clock bits to and from an rdb.Use (its access statistics), so that a restarted server
-// remembers which keys are in use. Digests exclude them, because they differ between replicas.
+// This file converts an item's clock bits (its eviction state) to and from an rdb.Use (its access statistics), so that
+// a restarted server remembers which keys are in use. Digests exclude them, because they differ between replicas.
 //
 //	policy    Idle                           Freq                              Ticks
 //	LRU, LRM  seconds since the last access
@@ -39,7 +39,8 @@ func (st *store) useClock(now Millis) useClock {
 	return useClock{UseTime{At: now, TickMillis: uint32(model.tickMillis.load())}, model, model.tick()}
 }
 
-// KeepUses makes a new cut record each item's Cursor.Use. The caller must still hold the owners.
+// KeepUses makes a new cut (copy-on-write view) record each item's Cursor.Use. The caller must still hold the shard
+// actors with which it began the cut.
 func (c *Cut) KeepUses(now Millis) {
 	for i := range c.parts {
 		if p := &c.parts[i]; !p.ended {
@@ -82,7 +83,7 @@ func (u *useClock) untaggedUse(it item) rdb.Use {
 	l := it.d.st.lhd
 	rated := l.untaggedIdle(it.s, u.At)
 	idle := uint32(rated / 1000)
-	if l.afterLFU { // rated is not a real time then, and only the minute of the last access is known
+	if l.afterLFU { // after LFU, rated only ranks the item, so use the minute of its last access
 		idle = uint32(max(0, it.s.unusedMinutes(u.At)-1) * 60)
 	}
 	ticks := min(float32(rated)/u.model.tickMillis.load()+float32(u.tick), oldestTick) // see untaggedScore

@@ -21,7 +21,7 @@ const (
 	useItemHeader = 4 + 2 + listedUseBytes
 	stepsMark     = "\xff\xff\xff\xff\xff\xff"
 
-	longestListedKey = 1 << 10 // longer keys are omitted, so that a page's items fit in a frame
+	longestListedKey = 1 << 10 // longer keys are omitted, so that a page's items fit in one network frame
 	listedPages      = 64      // bounds the time per list when pages are nearly empty
 )
 
@@ -127,9 +127,9 @@ func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, no
 	case st.lhd == nil:
 		return use.HasIdle && t.lastUse(use, now)/1000 > st.lastUse(s, now)/1000
 	}
-	// The local age is too low, because no hits advanced the ticks during log replay. So keep it only if the other
-	// replica may not know about the last access. An item that the other replica has not accessed under LHD has no
-	// Freq.
+	// The local age is too low, because no hits advanced the ticks during log replay. So keep it only if the last
+	// access happened after the request, when the other replica may not know about it. An item that the other replica
+	// has not accessed under LHD has no Freq.
 	state, tagged := st.lhd.state(s)
 	tick := st.lhd.shared.tick()
 	return use.HasFreq && (!tagged || state.Age(tick) > uint32(tick-asked))

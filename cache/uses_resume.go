@@ -8,9 +8,9 @@ func (s *Space) ResumeUses(shard int, snapshot, start Millis) {
 	switch s.stores[0].eviction.Order {
 	case LeastModified: // the log has all writes, so nothing is missing
 	case LeastHitDensity: // LHD ages don't advance with wall-clock time
-		// Replaying several logs one after another looks like write traffic, so forget the turnover. After a long
-		// replay of a single log, keep it: the ages don't reflect reads, so sizes and prefixes are a better guide than
-		// age alone.
+		// Replaying several logs one after another looks like write traffic, so forget the turnover (how quickly the
+		// memory was being rewritten). Keep it only after a single log's replay has written a quarter of the memory.
+		// The ages then don't reflect reads, so sizes and prefixes are a better guide than age alone.
 		several := shard != AllShards && len(s.layout.Present()) > 1
 		if m := s.stores[0].lhd.shared; several || m.protection[0].Load() >= timedTicks {
 			m.forgetTurnover()

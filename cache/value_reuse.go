@@ -55,7 +55,7 @@ func recycledBlob(memory []byte, n int) blob { return blob{b: memory[:n:n], recy
 // releaseBlob clears a blob. As with a cell, its bytes stay valid until the end of the call.
 func (st *store) releaseBlob(b *blob) {
 	st.blobBytes -= b.memory()
-	unused := !b.shared && len(st.jobs) == 0 // a job may have paused in the middle of the value
+	unused := !b.shared && len(st.jobs) == 0 // a paused command may still be reading the value
 	if unused && b.hasRecycled() && len(st.released) < maxReleased {
 		st.released = append(st.released, b.recycled)
 	} else {
