@@ -71,8 +71,8 @@ type grams struct {
 
 func (g *grams) slot(at int) uint64 { return hash(load(g.all, at)) >> (64 - gramBits) }
 
-// selectPieces follows Liao, Petri, Moffat and Wirth, "Effective Construction of Relative Lempel-Ziv Dictionaries", WWW
-//  2016. It takes the best piece from each stretch of the samples, and then zeroes the scores of that piece's grams.
+// selectPieces takes the best piece from each stretch of the samples, and then zeroes the scores of that piece's grams.
+// It follows Liao, Petri, Moffat and Wirth, "Effective Construction of Relative Lempel-Ziv Dictionaries", WWW 2016.
 func (t *trainer) selectPieces(samples [][]byte, size int) (pieces []byte) {
 	g := t.countGrams(samples)
 	end := len(g.all) - 8
@@ -170,7 +170,8 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 func (t *trainer) codeLengths() (lengths []uint8) {
 	// Adding 1 spreads the table evenly over the symbols that no sample contains.
 	gain := func(s int) uint64 { return 8*uint64(t.counts[s]) + 1 }
-	// Each doubling halves the gain per entry, so within each power of two the symbols always come in the same order.
+	// Each doubling halves a symbol's gain per entry, which keeps the gain's leading bits. So sorting once by those
+	// bits gives the order within every power of two.
 	digits := func(s int) uint64 { return gain(s) << bits.LeadingZeros64(gain(s)) }
 	order := make([]int, len(t.counts))
 	for s := range order {
