@@ -6,11 +6,12 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// Values from a snapshot arrive with their own dictionaries. A family without a dictionary adopts the one that most of
-// its values use, and the other values keep theirs. A survey during a load sees only some of the values, so it must not
-// conclude that a dictionary is rarely used or that a family has outgrown it.
+// Values from a snapshot arrive with their own dictionaries. A family (a set of similar values) without a dictionary
+// adopts the one that most of its values use, and the other values keep theirs. A survey during a load sees only some
+// of the values, so it must not conclude that a dictionary is rarely used or that a family has outgrown it.
 
-// adoptedRest is the number of turns between a load and the first training attempt for a family that does not change.
+// adoptedRest is the delay between a load and the first training attempt for a family that does not change. It is
+// measured in turns, in each of which clients write or delete as many bytes as the node holds.
 const adoptedRest = 4
 
 // Loading tells the current survey that more values may be loaded soon. arrived says whether any were loaded since the

@@ -38,8 +38,8 @@ const (
 	poorRatio = 0.5 // above this, values probably have no suitable dictionary
 )
 
-// The rest between two training attempts for an unchanging family is measured in turns. In one turn, clients write or
-// delete as many bytes as the node holds.
+// The rest (delay) between two training attempts for an unchanging family is measured in turns. In one turn, clients
+// write or delete as many bytes as the node holds.
 const (
 	changedRest = 0.5 // after the values changed; each further rest is this much longer, up to mixedRest
 	mixedRest   = 1.5
@@ -226,7 +226,8 @@ func (t *Trainer) endSurvey() {
 	var usual [forms]*dictcodec.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
-		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() { // the snapshot predates the end of a recompression
+		// The snapshot may have been taken before its node finished recompressing these values.
+		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() {
 			plan.revision++
 		}
 		usual[f.id.form] = cmp.Or(usual[f.id.form], d)

@@ -9,7 +9,7 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// Phase says what a Trainer needs from the owners of keys.
+// Phase says what a Trainer needs from the owners of keys (the shard actors).
 type Phase uint8
 
 // The phases of a round.
@@ -24,8 +24,10 @@ const (
 const maxDictionaries = 32
 
 const (
-	minText       = 8 << 10
-	textPart      = 48       // a family's text is at most 1/48 of its raw bytes
+	minText = 8 << 10
+	// A dictionary's text, which is the content that it copies from, is at most 1/textPart of the raw bytes of its
+	// family of values, unless that would be less than minText.
+	textPart      = 48
 	samplesByText = 16       // bytes of samples per byte of text
 	longestSample = 32 << 10 // a longer value contributes its beginning and its end
 	minSamples    = 8
