@@ -15,7 +15,8 @@ import (
 // Version is the version of the format.
 const Version = 1
 
-// Writer writes the heads for one file. The zero value is ready to use.
+// Writer writes the heads of one file's compressed values. A head lists the dictionaries that a value uses. The zero
+// value is ready to use.
 type Writer struct {
 	numbers map[*dictcodec.Dictionary]int
 	head    []byte
