@@ -124,9 +124,10 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	return c.lhdMisses(bytes, c.handicap)
 }
 
-// unavoidable returns the miss ratio that no size within reach can avoid, given that the sample's miss ratio falls from
-// sample to floor. A policy that misses less than LRU is assumed to do so at every size. The LHD model already includes
-// its policy's gain, so its floor is used unless that would leave almost no avoidable misses.
+// unavoidable returns the part of the cache's miss ratio, misses, that no size within reach can avoid. In the sample,
+// more memory lowers the miss ratio from sample to floor. A policy that misses less than LRU is assumed to do so at
+// every size, so the floor is scaled down. The LHD model already includes its policy's gain, so its floor is used
+// unless that would leave almost no avoidable misses.
 func (c *Counts) unavoidable(misses, sample, floor float64) float64 {
 	if c.cells == nil {
 		return min(floor, misses*floor/sample)
@@ -146,8 +147,9 @@ func (c *Counts) HitRate(bytes, present float64) float64 {
 		}
 		return min(max(0, 1-misses), 1)
 	}
-	// Each additional key that a smaller cache evicts is missed as often as currently evicted keys are before a client
-	// stores it again. The tolerance keeps a handful of misses from dominating this factor.
+	// An evicted key may be missed several times before a client stores it again. Assume that the extra keys that a
+	// smaller cache would evict are missed as often as the currently evicted ones. The tolerance keeps a handful of
+	// misses from dominating this factor.
 	burst := 1 + c.repeated/max(c.lost-c.repeated, tolerance*(c.Hits+c.Misses))
 	if c.cells != nil {
 		return min(max(0, 1-misses-burst*(c.sampleMisses(bytes)-sample)), 1)

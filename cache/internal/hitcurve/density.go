@@ -11,7 +11,7 @@ import (
 // bytes by class and age, as an unlimited cache would see them, and then makes the same choice for any given size.
 
 const (
-	sizeClasses = 14 // one for up to 64 bytes, and one per doubling
+	sizeClasses = 14 // one for less than 64 bytes, and one per doubling
 	hitClasses  = 4  // 0, 1, 2-3, and 4 or more hits
 	maxHits     = 4
 	classes     = sizeClasses * hitClasses
@@ -130,12 +130,13 @@ type classRead struct{ class, idle uint8 }
 type densities struct {
 	reads []classRead // since the last fold, which happens before the slice is full
 
-	// A fold has no time to visit all cells, so instead of scaling old counts down, new ones are multiplied by unit.
+	// Tracker.Fold has no time to visit all cells, so instead of scaling old counts down, new ones are multiplied by
+	// unit.
 	sums    cells
 	unit    float64
 	surveys float64 // sum of the weights with which bytes were added
 
-	unsurveyed uint64 // accesses since the last survey
+	unsurveyed uint64 // accesses since the keys' sizes were last added up (surveyed)
 	surveyedAt int64  // in Unix milliseconds
 }
 

@@ -8,12 +8,13 @@ import (
 const (
 	// firstThreshold makes a tracker start with one key in four. Tracking more would slow down reads in a small cache.
 	firstThreshold = 1 << 30
-	// A tracker forgets a key whose distance exceeds reach times the cache's memory.
+	// A tracker forgets a key whose reuse distance exceeds reach times the cache's memory.
 	reach = 8
-	// maxIdle is the idle time after which a key is forgotten regardless, before the tracker's clock wraps around.
+	// maxIdle is the idle time, counted in accesses to tracked keys, after which a key is forgotten whatever its
+	// distance. This happens before the tracker's clock wraps around.
 	maxIdle = 1 << 30
-	// minFoldMillis limits CPU time. If accesses fill a fold (half as many as the table has entries) in less time than
-	// this, the tracker follows fewer keys, down to an eighth of its capacity.
+	// minFoldMillis limits CPU time. A Fold is due after half as many accesses as the table has entries. If those take
+	// less time than this, the tracker follows fewer keys, down to an eighth of its capacity.
 	minFoldMillis = 125
 	// minWindow is the minimum number of accesses that Age keeps, per key that the table can hold.
 	minWindow = 32
@@ -208,7 +209,8 @@ func (t *Tracker) Touched(k Key) {
 	}
 }
 
-// Stored records that a key was created or changed. After each check of Due, the table has room for one new key.
+// Stored records that a key was created or changed. The table is only guaranteed to have room for one new key, so the
+// caller must check Due before it reports another.
 func (t *Tracker) Stored(k Key, item Item) {
 	e := t.find(k.id())
 	if e.id == 0 {
