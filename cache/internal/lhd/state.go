@@ -96,8 +96,8 @@ func (s State) Cell(now Tick) Cell {
 	return Cell(min(uint32(s>>classShift), classes-1)*ages + bucket(s.Age(now)))
 }
 
-// Hit returns the state after a command has read the key's value. Unless the key's Age was 0, the caller should report
-// the hit to the Model, in the Cell that the key was in before.
+// Hit returns the state after a command has used the key's value, by reading it or modifying it in place. Unless the
+// key's Age was 0, the caller should report the hit to the Model, in the Cell that the key was in before.
 func (s State) Hit(now Tick) State {
 	reads, age := min(s&readsMask+oneRead, 2*oneRead), s.Age(now)
 	if age == 0 {

@@ -3,8 +3,8 @@ package lhd
 const (
 	// memorySteps is the number of steps that it takes a Turnover to count one full memory's worth of bytes.
 	memorySteps = 128
-	// spareSteps is a margin for the step in progress, for bytes that owners report late, and for evictions that have
-	// freed more than writes have used so far.
+	// spareSteps is a margin for the step in progress, for bytes that owners (shard actors) report late, and for
+	// evictions that have freed more than writes have used so far.
 	spareSteps = 3
 	// growthSteps limits how much growth is counted in one tick.
 	growthSteps = 8
