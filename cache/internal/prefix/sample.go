@@ -87,7 +87,8 @@ func (p *Pace) Due() bool {
 	return p.left < 0
 }
 
-// Take returns how many events the current one represents. The mean gap grows by 1 for every calls samples.
+// Take samples the current event, and returns how many events it represents. The mean gap grows by 1 each time that
+// Take has been called the given number of times.
 func (p *Pace) Take(calls int) (events int64) {
 	events = int64(p.skipped) + 1
 	p.taken = min(p.taken+1, int32(longestGap*calls))
