@@ -278,7 +278,8 @@ func (s *Allocator) Compact(maxMoves int) (found bool) {
 			victim = s.emptiest(k)
 		}
 		leaves := s.dwindles(uint16(ci)) || ci >= classCount && k.victim != none
-		// Evacuate if the class is dwindling, or if its other chunks have room for the victim's records.
+		// Evacuate if the class is dwindling, if it is a fitted class whose evacuation has begun, or if its other
+		// chunks have room for the victim's records.
 		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
 			s.evacuate(uint16(ci), maxMoves)
 			return true
