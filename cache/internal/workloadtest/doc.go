@@ -16,7 +16,7 @@
 //	kind     the habits need             rule
 //	roomy    half of the free memory     no key is evicted
 //	full     a sixteenth of maxmemory    about as many bytes are evicted as are written
-//	turning  (there are none)            the three promises in cache.md hold
+//	turning  (there are none)            the three guarantees in cache.md hold
 //	pressed  more than the servers have  each server stays within the RAM that the manual specifies
 //
 // The last rule applies to all days. In addition, no command may get a memory error, and no client that keeps reading
