@@ -52,8 +52,8 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 }
 
 // flightBytes limits the total size of the entries that all groups may have in flight to one node. Snapshot chunks get
-// half as much. Anything more waits for acknowledgements. The limit is well below the backlog at which a connection
-// drops frames.
+// about half as much. Anything more waits for acknowledgements. The limit is well below the backlog at which a
+// connection drops frames.
 const flightBytes = 32 << 20
 
 // batchBytes is the value of raft.Options.BatchBytes in a sharded cluster.

@@ -33,7 +33,7 @@ func (m *Member) authCluster(t *topology.Topology) peerauth.Cluster {
 const demandsPeriod = time.Second
 
 // proposeDemands proposes any missing meta group records that this node's peer authentication policy needs. After an
-// error, a later beat retries. Until then, a finding reports that the port is open.
+// error, a later memberActor.beat retries. Until then, a finding reports that the port is open.
 func (a *memberActor) proposeDemands() {
 	missing := func() []topology.TextChange {
 		return a.m.peerAuth.Changes(a.m.authCluster(&a.topo), a.texts.Of(shareddefs.Demands))

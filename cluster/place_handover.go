@@ -86,8 +86,8 @@ const (
 	proofTimeout    = 1500 * time.Millisecond
 )
 
-// proveFreshness prepares a shard's replicas to keep their cached origin keys under the next leader. It always calls
-// then, and does so immediately if this node follows no origin.
+// proveFreshness prepares a shard's replicas to keep their cached origin keys under the next leader. It always runs the
+// callback, and does so immediately if this node follows no origin.
 func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	h := a.m.Node.Handover()
 	if h == nil {

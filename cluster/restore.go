@@ -111,7 +111,7 @@ func (m *Member) fileSize(name string) int64 {
 	return size
 }
 
-// keepRestore takes the next step of a restore. If an edit fails, a later beat retries it.
+// keepRestore takes the next step of a restore. If an edit fails, a later memberActor.beat retries it.
 func (a *memberActor) keepRestore() {
 	r := &a.restore
 	switch {
@@ -121,7 +121,7 @@ func (a *memberActor) keepRestore() {
 	case a.restores() && a.m.ports.Restore != nil:
 		r.started = true
 		a.m.ports.Restore()
-	// A node that has its own RDB file must not take over, because that file holds different keys.
+	// A node that has its own RDB file must not become the restorer, because that file holds different keys.
 	case a.groups.LeadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump():
 		a.queueEdit(ownEdit(shareddefs.Demands, a.replaceRestorer, func(error) {}))
 	}

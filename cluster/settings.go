@@ -133,7 +133,7 @@ func (a *memberActor) keepSettings() {
 	unused := !a.m.cfg.Replicated && a.settings.values(a.m).Unused()
 	a.settings.settled = unused || len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
 	if !a.settings.settled {
-		a.storeSettings(nil, func(error) {}) // on error, the next beat retries
+		a.storeSettings(nil, func(error) {}) // on error, the next memberActor.beat retries
 	}
 }
 

@@ -92,8 +92,8 @@ func (p journalPort) Void() error {
 	return err
 }
 
-// Retire prevents further snapshots, and reports whether the last one has finished. Otherwise the shard actors would
-// keep copying pages for a snapshot that no one reads.
+// Retire prevents further snapshots, and reports whether the last one has finished. The log must not be closed before
+// then, or the shard actors would keep copying pages for a snapshot that no one reads.
 func (p journalPort) Retire() bool {
 	p.retired.Store(true)
 	return p.began.Load() == 0
