@@ -16,7 +16,7 @@ import (
 // list therefore defines the order in which every subscriber must receive the names.
 type announcers struct {
 	disconnections
-	series    int            // number of series started so far
+	series    int            // number of series (runs of numbered messages from one publisher) started so far
 	places    map[string]int // each name's 1-based position in the list, according to the replies
 	listeners []*listener
 	timing    *timing // nil unless checkDelays is running

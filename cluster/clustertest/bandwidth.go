@@ -27,8 +27,8 @@ type inlet struct {
 	bytes   int           // total size of all frames so far
 }
 
-// carry returns how long a frame spends on the link. Only data frames queue, since they wait at their senders and
-// heartbeats overtake them.
+// carry returns how long a frame spends on the link. Only data frames queue behind each other, because on a real link
+// they wait at their senders, and heartbeats overtake them.
 func (in *inlet) carry(now time.Duration, purpose peer.Purpose, bytes int) time.Duration {
 	in.bytes += bytes
 	if purpose != peer.Data || in.rate == 0 {

@@ -88,7 +88,7 @@ func (s *server) checkAlarm(r *slog.Record) {
 	})
 }
 
-// descends reports whether group g is the same as group of, or was created from it by splits.
+// descends reports whether group g is the same as ancestor, or was created from it by splits.
 func (s *server) descends(g, of raft.Group) bool {
 	if g <= of {
 		return g == of

@@ -214,8 +214,8 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 	}
 }
 
-// judge records that a subscriber's connection to s has ended. Unless there is an obvious reason, needless checks it
-// later.
+// judge records that a subscriber's connection to s has ended. Unless there is an obvious reason, the needless method
+// checks it later.
 func (d *disconnections) judge(s *server) {
 	switch here := s.process; {
 	case !s.up || s.stopping() || s.dying != nil || s.dismissed:

@@ -174,7 +174,7 @@ func (m *messages) received(sub *subscriber, r nodetest.Reply) {
 }
 
 // missing describes an acknowledged message that a connected subscriber has not received, or returns "". Unless all is
-// set, it ignores publishers whose server process has ended.
+// set, it ignores publishers whose connection has ended.
 func (m *messages) missing(all bool) string {
 	for _, sub := range m.subscribers {
 		for id, p := range m.series {

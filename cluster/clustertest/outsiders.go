@@ -263,7 +263,7 @@ func (w *World) endIntrusion() {
 	}
 }
 
-// relaysTo reports whether the process can forward commands to the server to. It only simulates the handshake if an
+// relaysTo reports whether the process can forward commands to the given server. It only simulates the handshake if an
 // outsider is involved.
 func (l *links) relaysTo(to *server) bool {
 	if to == nil || !to.up || !l.s.w.net.open(l.s.number, to.number) {

@@ -79,7 +79,7 @@ func (s *server) restart() {
 	}
 }
 
-// split partitions the servers into two random sets, possibly for longer than a census takes.
+// split partitions the servers into two random sets, possibly for longer than it takes them to poll for a lost quorum.
 func (w *World) split() {
 	w.sometimes("split")
 	sides := w.Uint64()
