@@ -42,5 +42,5 @@ func bootID() (id [16]byte) {
 	return id
 }
 
-// MaxClients returns the upper bound that applies on other systems, since Windows has no open file limit below it.
+// MaxClients returns 1<<20, which also caps the result on other systems. Windows has no lower limit on open files.
 func MaxClients() int { return 1 << 20 }
