@@ -42,7 +42,7 @@ func (n *Node) wholeBackupHeader() []byte {
 	return rdb.AppendAux(header, "duva-time", strconv.FormatInt(n.sys.NowMillis(), 10))
 }
 
-// appendLogMark appends the field that lets a server recognize a backup of its own log. See Joined.
+// appendLogMark appends the field that lets a server recognize a backup of its own log. See Node.Joined.
 func (n *Node) appendLogMark(header []byte) []byte {
 	key := n.indexKey.Load()
 	if key == nil {
@@ -55,7 +55,8 @@ func (n *Node) appendLogMark(header []byte) []byte {
 }
 
 // BackupConfirmed is like BackupShardAs, but guarantees that the backup contains every acknowledged write. If this node
-// cannot be sure of that, for example because it is a deposed leader, it delivers a single part with an error.
+// cannot be sure of that, for example because it is a deposed leader, it passes a single part with an error to the
+// callback.
 func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPart, next func())) bool {
 	if !n.Clustered() || wanted == OnlyVersion {
 		return n.BackupShardAs(shard, wanted, to)
@@ -79,8 +80,8 @@ func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPar
 	return true
 }
 
-// SyncedShards returns the shards that SYNC sends from this cluster node. These are the node's own share (see
-// session.Route.Dumped), or all shards if clients see the cluster as one server.
+// SyncedShards returns the shards that SYNC sends from this cluster node. These are the shards that it leads and those
+// marked session.Route.Dumped, or all shards if clients see the cluster as one server.
 func (n *Node) SyncedShards() (shards []int, err error) {
 	routes := n.shared.Routes()
 	if !routes.Member {

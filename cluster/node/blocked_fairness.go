@@ -12,8 +12,8 @@ import (
 // Redis serves the client that has been blocked longest. In a replicated cluster, each node pops for its own blocked
 // clients. The pusher's node would always get there first, so workers on other nodes could starve. To prevent that,
 // nodes tell each other about their blocked clients (see blockedHints), and a client yields to older clients on other
-// nodes while a key has too few elements for all of them. A yielding client stays in its queues, and each Offer
-// reconsiders it.
+// nodes while a key has too few elements for all of them. A yielding client stays in its queues, and is reconsidered by
+// each Offer, the pass that hands available elements to blocked clients.
 
 // clusterPosition is a waiter's position among the waiters of all nodes.
 type clusterPosition struct {
@@ -91,7 +91,7 @@ func (s *poppers) yield(w *waiter, key, before int) bool {
 	if ahead == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-ahead)/(before+1) >= w.call.Pops() {
 		return false
 	}
-	if w.yields { // already yielding on another key; keep timing that key's older client
+	if w.yields { // already yielding on another key; keep the timer for that key running
 		return true
 	}
 	now := s.on.Elapsed()

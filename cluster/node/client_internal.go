@@ -17,8 +17,8 @@ type internalClient struct {
 
 var errInternalCommandWaits = errors.New("clients are paused, or a shard has no leader")
 
-// runInternalCommand runs a command with full permissions, and fails if the command would have to wait. done is called
-// with the node actor's token held.
+// runInternalCommand runs a command with full permissions, and fails if the command would have to wait for a pause to
+// end or for a leader. done is called with the node actor's token held.
 func (n *Node) runInternalCommand(command []string, done func(error)) {
 	n.sys.After(0, func() {
 		o := &internalClient{client: n.Connect("self:0", "self:0"), done: done}

@@ -13,8 +13,9 @@ import (
 
 // atomicRound preserves the order of a pipeline on a standalone server. Redis runs SET a 1 and SET b 2 in sequence, so
 // no client can read the new b and then the old a. In Duva, the two keys may belong to different shard actors, which
-// run in parallel. We therefore make all batches of such a round take effect at the same instant: actor.Book queues
-// ("books") them on all their actors at once, ahead of any turn that starts later.
+// run in parallel. We therefore make all batches of such a round (the commands taken from one client at a time) take
+// effect at the same instant: actor.Book queues ("books") them on all their actors at once, ahead of any turn that
+// starts later.
 //
 // The client posts its requests as usual. The first actor to receive one either books all of them or refuses. That
 // decision depends on state that only changes while a Hold has all shard actors, and a Hold runs the booked batches
@@ -86,7 +87,7 @@ func (a *shardActor) runBooked(r *request) {
 	}
 }
 
-// mustFinish reports whether runBooked has forbidden b to stop early.
+// mustFinish reports whether b must run to completion, because runBooked has forbidden it to stop early.
 func mustFinish(b *cache.Batch) bool { return b.Full == 0 && !b.Whole }
 
 // canBook reports whether every actor can run its batch of r independently and without waiting.
@@ -129,9 +130,9 @@ func bytesOfWrites(r *session.Round) (bytes int64) {
 	return bytes
 }
 
-// In a cluster, every round waits for other nodes, so a pipeline that arrives in several reads would pay one round trip
-// per read. To avoid that, a round may keep reading, and borrow memory for the extra commands. We call this a long
-// round. work implements session.Supplier to support it.
+// In a cluster, every round of commands waits for other nodes, so a pipeline that arrives in several reads would pay
+// one round trip per read. To avoid that, a round may keep reading, and borrow memory for the extra commands. We call
+// this a long round. work implements session.Supplier to support it.
 
 const (
 	// maxLongInput limits how much the rounds may read after one call to Filled, so that a round fits in one log entry.
@@ -142,7 +143,7 @@ const (
 	maxLongRoundsBytes = 4 * commit.EntryBytes
 )
 
-// Input is a connection that may have received more data than the driver has read.
+// Input is a connection that may have received more data than its driver (the code that serves it) has read.
 type Input interface {
 	// ReadArrived reads without blocking. It returns 0 if there is no input, and leaves errors for the driver's next
 	// read.

@@ -10,7 +10,7 @@ import (
 // errStopping is the reply to the paused commands of a pipeline whose later commands have already run.
 const errStopping = "ERR the server is stopping and has not run this command: connect again and repeat it"
 
-// Withdraw ends the session because the server is stopping, and reports whether the driver may close the connection.
+// Withdraw ends the session because the server is stopping, and reports whether the connection's driver may close it.
 // The driver calls it between rounds, after writing the output of EmitPushed.
 //
 // It returns false while a command may have taken effect but has no reply yet, such as a BLPOP whose pop is already in

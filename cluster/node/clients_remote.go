@@ -12,8 +12,8 @@ import (
 // therefore unique across the cluster, CLIENT LIST shows the clients of all nodes, and a command that targets a client
 // finds it on any node.
 
-// firstClientID returns the number after which a replicated node's client IDs start. For two nodes with a million
-// connections each, the ranges overlap in one of two billion startups. Every ID fits exactly in a double.
+// firstClientID returns a random number after which a replicated node's client IDs start. If two nodes accept a million
+// connections each, the chance that their IDs overlap is about one in two billion. Every ID fits exactly in a double.
 func firstClientID(random uint64) int64 { return int64(1<<32 + random>>12) }
 
 // askOthers sends a CLIENT command to the reachable nodes, and builds the reply with join. A node that fails

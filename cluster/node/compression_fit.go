@@ -7,10 +7,10 @@ import (
 	"duva/cluster/session"
 )
 
-// RDB files, logs and some snapshots contain raw values, which load faster than the node can learn to compress them.
-// The data fit in memory before, so when it approaches maxmemory, the node runs a training round and waits for the
-// recompression pass instead of evicting. We call this a fitting. While it runs, nothing is evicted and the loader
-// pauses.
+// RDB files, logs and some snapshots contain raw values, which load faster than the node can learn to compress them. We
+// know that the data used to fit in memory, so when it approaches maxmemory, the node runs a training round and waits
+// for the recompression pass instead of evicting. We call this a fitting. While it runs, nothing is evicted and the
+// loader pauses.
 
 // fitting holds the state of the current fitting, and the outcome of earlier ones.
 type fitting struct {

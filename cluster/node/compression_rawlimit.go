@@ -45,7 +45,7 @@ func (m *memory) limitRaw(space, maxMemory int64) {
 		c.rawLimit.Store(0)
 		return
 	}
-	// Another program may fill the disk briefly. That must not evict keys that fit before.
+	// Another program may fill the disk briefly. That must not evict keys that were within the previous limit.
 	fitted := min(c.rawLimit.Load(), m.raw())
 	c.rawLimit.Store(max(maxMemory, (space-diskBase)/diskFactor, fitted))
 }

@@ -9,8 +9,9 @@ import (
 	"duva/cluster/internal/crossnode/homeevents"
 )
 
-// In a sharded cluster, every node publishes the home shard's keyspace events (see package homeevents). The home
-// shard's actor reports its progress through the pubsubQueue, so that the reports stay in order with the events.
+// In a sharded cluster, the home shard holds the keys that spread-keys does not match, and every node publishes that
+// shard's keyspace events (see package homeevents). The home shard's actor reports its progress through the
+// pubsubQueue, so that the reports stay in order with the events.
 
 // homeListeners drives a member's homeevents.Feed and implements its ports. It is owned by the node actor.
 type homeListeners struct {
@@ -32,8 +33,8 @@ func (h *homeListeners) start(a *nodeActor) {
 	h.feed = homeevents.New(h)
 }
 
-// mayAsk reports whether the node may fetch events from other nodes. Until its own log has split, that log publishes
-// all events.
+// mayAsk reports whether the node may fetch the home shard's events from other nodes. A node of a replicated cluster
+// does not until its own shard has split, because it gets all events from its own log.
 func (h *homeListeners) mayAsk() bool {
 	n := h.actor.node
 	return h.wanted.Load() && n.layout.HasHome() && !n.Replicated() && h.actor.broadcaster.audience.Member
@@ -65,14 +66,16 @@ func (h *homeListeners) configure(wanted bool) {
 		h.inOrder(h.reset)
 		return
 	}
-	if s.Index() > 0 && (s.Leads() || !routes.Loading) { // otherwise the next entries may be a replay
+	// On a follower that is still loading, the next entries may be a replay.
+	if s.Index() > 0 && (s.Leads() || !routes.Loading) {
 		h.begin(s, s.Index(), true, (*homeevents.Feed).Continue)
 	}
 	h.inOrder(h.ask)
 }
 
-// begin starts passing the events after index to the feed, if s is the home shard's log and is not doing so already.
-// report is Feed.Begin or Feed.Continue. begin and the next four methods are called by the log's actor.
+// begin starts passing the events after index to the feed. It does nothing unless events are enabled, and s is the home
+// shard's log and does not publish its events yet. report is Feed.Begin or Feed.Continue, and blank means that there
+// were no earlier events. The caller of begin and of the next four methods must hold the log's actor.
 func (h *homeListeners) begin(s *logState, index uint64, blank bool,
 	report func(*homeevents.Feed, homeevents.Position, bool)) {
 	layout := h.actor.node.layout
@@ -115,7 +118,7 @@ func (h *homeListeners) noteApplied(s *logState) {
 	})
 }
 
-// noteSplit makes the child that contains the home continue its parent's event stream.
+// noteSplit lets child, which takes over the home shard's keys, continue its parent's event stream.
 func (h *homeListeners) noteSplit(parent, child *logState) {
 	child.term, child.HearsHome = parent.term, parent.HearsHome
 	if parent.Publishes && parent.Index() > 0 {

@@ -52,8 +52,8 @@ func (e *excess) share(limit, free, grown int64) int64 {
 const proposedText = 256 << 10
 
 // allow updates a log's write allowance, and puts the evictions that its next entry needs ahead of the writes. free is
-// this node's remaining memory. choose adds up to items victims to the evictions, aiming to free the given bytes, and
-// returns their total size.
+// this node's remaining memory. The callback choose(bytes, items) selects at most that many keys for eviction, aiming
+// to free that many bytes, and returns their total size.
 func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
 	if room != quota.Unlimited {
 		room.Slack = a.node.slackOfLog(room.Limit)
@@ -124,7 +124,7 @@ func (l *shardLog) Prepare() {
 		freed := a.choose(&s.evictions, s.Number, room.Floor, bytes, items)
 		if freed == 0 {
 			s.restUntil = a.node.sys.Elapsed() + reportRest/2
-			a.measure(s) // tell the other nodes that the shard has become warmer
+			a.measure(s) // update the coldness: the other nodes must learn that no cold keys are left
 		}
 		return freed
 	})
@@ -174,8 +174,8 @@ func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
 	return room, free
 }
 
-// readReports processes new quota reports. It updates the grants of the actor's shards, and copies the leader's needs
-// for the shards that this node follows.
+// readReports processes new quota reports. It updates the grants of the actor's shards, and copies the leader's
+// coldness and memory demand for the shards that this node follows.
 func (a *shardActor) readReports() {
 	heard := a.node.quotas.heard.Load()
 	if heard == a.heard {
@@ -234,7 +234,7 @@ func (a *shardActor) logs(yield func(*logState) bool) {
 	}
 }
 
-// measure samples the coldness of a shard that this node leads.
+// measure samples the coldness of a shard that this node leads, that is, how suitable its keys are for eviction.
 func (a *shardActor) measure(s *logState) {
 	if s.cold = 0; a.limits.evicts {
 		s.cold = a.space.Coldness(s.Number, a.node.now(), a.node.sys.Uint64())

@@ -76,11 +76,11 @@ func (f *replicaFeed) unavailable() error {
 }
 
 // ResumeFeed starts a partial sync for a client that sent PSYNC (Sync.Follows). It returns nil if the client needs a
-// full sync with BeginFeed. The driver must close the reader.
+// full sync with BeginFeed. The caller must close the reader.
 func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed.Resume(*c.sync.replica) }
 
 // BeginFeed starts a full sync for a client that sent PSYNC (Sync.Follows). It delivers an RDB file in parts, as
-// BackupAll does. Before the first part, it calls attached with a reader for the subsequent writes, which the driver
+// BackupAll does. Before the first part, it calls attached with a reader for the subsequent writes, which the caller
 // must close. If the sync cannot start, attached is not called, and the only part holds the error.
 func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, next func())) bool {
 	n, replica := c.node, *c.sync.replica
@@ -99,8 +99,8 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 	return true
 }
 
-// afterAcknowledged calls then once this standalone or replicated node has every write and definition that any node has
-// acknowledged, regardless of the reads setting. then runs with the tokens of all actors held.
+// afterAcknowledged waits until this standalone or replicated node has every write and definition that any node has
+// acknowledged, regardless of the reads setting. It then runs the callback with the tokens of all actors held.
 func (n *Node) afterAcknowledged(then func(error)) {
 	if !n.Replicated() {
 		n.holdAll(0, func() { then(nil) })

@@ -15,7 +15,8 @@ import (
 // redis-cli --rdb takes a backup by sending the replica commands REPLCONF and SYNC. The server sends an RDB file and
 // closes the connection. A real replica sends PSYNC instead, and also receives all later writes (see replicaFeed).
 
-// Sync is what a client has requested with REPLCONF and SYNC or PSYNC.
+// Sync is what a client has requested with REPLCONF and SYNC or PSYNC. The client's driver, the code that serves its
+// connection, carries out the request.
 type Sync struct {
 	Asked     bool // the session has ended; for SYNC, the driver sends the RDB file and closes the connection
 	Marked    bool // the client accepts an EOF marker instead of a length prefix

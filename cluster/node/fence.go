@@ -27,7 +27,8 @@ import (
 var errFenceAlone = errors.New("CONFIG SET failed (possibly related to argument 'min-replicas-to-write') - " +
 	"this value stops or allows all writes, so set it with a command of its own")
 
-// errFenceAbsent gives the same guarantee as an OK reply, but only as long as the absent nodes stay down.
+// errFenceAbsent is the reply if some nodes are unreachable. It gives the same guarantee as OK, but only as long as
+// those nodes stay down.
 var errFenceAbsent = errors.New("some nodes do not answer, and would accept writes if they returned. All others " +
 	"have stopped their writes. Keep those nodes stopped, or else start or remove them and try again")
 

@@ -9,9 +9,9 @@ import (
 	"duva/resp"
 )
 
-// pipelinedLine is a Line that can carry a pipeline and read its replies on demand. Both methods call received exactly
-// once, on any goroutine, with a piece of bounded size that may end in the middle of a reply. sent has the same meaning
-// as in Line.Forward.
+// pipelinedLine is a Line (a connection for forwarding commands to another node) that can carry a pipeline and read its
+// replies on demand. Both methods call received exactly once, on any goroutine, with a piece of bounded size that may
+// end in the middle of a reply. sent has the same meaning as in Line.Forward.
 type pipelinedLine interface {
 	Line
 	// Send sends commands, which will produce n replies. It reuses the commands buffer for the first piece.

@@ -12,8 +12,9 @@ import (
 // homeSlices is the number of slices, of up to 500 keys each, that a homeMeter visits per second.
 const homeSlices = 10
 
-// homeMeter continuously runs a slow MEMORY SURVEY HOME, for the home-too-large finding. Sampling the keys would not
-// work, because a single long queue may hold most of the memory.
+// homeMeter continuously runs a slow MEMORY SURVEY HOME, for the home-too-large finding. It measures the home shard,
+// which holds the keys that spread-keys does not match. Sampling the keys would not work, because a single long queue
+// may hold most of the memory.
 type homeMeter struct {
 	bytes atomic.Int64 // the result of the last survey
 	busy  atomic.Bool  // while true, a shard actor owns the fields below; otherwise the node actor does

@@ -223,8 +223,8 @@ func (n *Node) reportedIn(databases []cache.DatabaseStats) (sum report) {
 	return sum
 }
 
-// Observes reports whether the client's last command was INFO. Such a client's driver must not share a goroutine with
-// clients that run scripts.
+// Observes reports whether the client's last command was INFO. Such a client's connection must not share a goroutine
+// with clients that run scripts.
 func (c *Client) Observes() bool {
 	last := c.sess.Last()
 	return last != nil && last.Name == "info"

@@ -36,8 +36,8 @@ func (s *logState) take(r *request) {
 	s.Advance()
 }
 
-// ApplyingTime returns how long the log's last span of entries took to apply, which is also what replaying it at
-// startup would cost. The replica may call it between spans.
+// ApplyingTime returns how long the log's last span (batch) of committed entries took to apply, which is also what
+// replaying it at startup would cost. The replica may call it between spans.
 func (n *Node) ApplyingTime(shard int) time.Duration {
 	if s := n.logOf(shard); s != nil {
 		return s.Spent()

@@ -82,8 +82,8 @@ func (a *shardActor) startLog(s *logState) {
 	}
 }
 
-// Due reports whether to close the next entry now. Writes linger to wait for others, unless an event loop is batching
-// them anyway. Even without writes, other nodes' quotas may call for evictions.
+// Due implements commit.Log. It reports whether to try building an entry now. Writes linger to wait for others, unless
+// an event loop is batching them anyway. Even without writes, other nodes' quotas may call for evictions.
 func (l *shardLog) Due() bool {
 	s, sys := l.s, l.node.sys
 	if s.Writes() == 0 {
@@ -158,8 +158,8 @@ type readShard struct {
 
 var errUnconfirmed = errors.New("its leader cannot confirm that it still leads")
 
-// confirm runs the empty read on the given shards, which must belong to this actor. It calls failed on error, and
-// otherwise calls then on the actor.
+// confirm runs the empty read on the given shards, which must belong to this actor. On error it calls failed. Otherwise
+// it runs the second callback on the actor.
 func (a *shardActor) confirm(shards []readShard, failed func(error), then func()) {
 	join, batches := new(actor.Join), make([]cache.Batch, len(shards))
 	join.Add(len(shards))

@@ -5,8 +5,8 @@ import (
 	"duva/cluster/internal/ledger"
 )
 
-// A short command or script can add far more data than its own length. With a log, one that exhausted memory would kill
-// every replica, and kill it again on every restart. Each log entry and each script therefore gets a growth bound, with
+// A short command or script can add far more data than its own length. If a logged one exhausted memory, it would kill
+// every replica, and do so again on every restart. Each log entry and each script therefore gets a growth bound, with
 // or without maxmemory, and fails if it would exceed it. The ledger derives the bound from the free memory.
 
 // budgetAt returns ledger.Sheet.Budget, assuming that the node's keys use the given number of bytes.

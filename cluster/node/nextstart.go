@@ -14,8 +14,8 @@ import (
 	"duva/config"
 )
 
-// The interval between checks of the next startup. It grows with the number of users, because each check parses them
-// all.
+// The interval between checks of what a restart would change. It grows with the number of users, because each check
+// parses them all.
 const (
 	startCheckPause = 2 * time.Second
 	pausePerUser    = 10 * time.Millisecond

@@ -105,7 +105,7 @@ func (b *broadcaster) usesHub() bool { return b.hub != nil && !b.audience.Older 
 // nil, it receives the total across all nodes (see broadcast.Hub.Publish).
 func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
 	m.Stream, m.Number = b.stream, b.sent.Last+1
-	if m.Causes = b.followed; len(m.Causes) > 0 { // these causes may not have been delivered here yet
+	if m.Causes = b.followed; len(m.Causes) > 0 { // the messages that m depends on may not have been delivered here yet
 		m.Sent = b.actor.node.sys.Elapsed()
 	}
 	here = b.Deliver(m)
@@ -238,8 +238,9 @@ func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p)
 // Coming implements broadcast.Ports.
 func (b *broadcaster) Coming(p broadcast.Place) bool { return b.merger.Coming(p) }
 
-// Replicates implements broadcast.Subscribers. It returns false below level.Pasts, because older nodes stop listing a
-// message's causes sooner than a wait for a replica may end.
+// Replicates implements broadcast.Subscribers. It returns false below level.Pasts, so that no message waits for the
+// local replica there. That wait can be longer than the time for which older releases attach a message's causal
+// dependencies.
 func (b *broadcaster) Replicates(shard uint32) bool {
 	routes := b.actor.node.shared.Routes()
 	if routes == nil || routes.Level < level.Pasts || int(shard) >= len(routes.Shards) {
@@ -280,7 +281,7 @@ func (b *broadcaster) Alone() bool {
 	return b.None() && !slices.ContainsFunc(b.audience.Peers, linked)
 }
 
-// applied handles the message for an event that this node's replica has applied.
+// applied passes to the Merger a message from a log entry that this node's replica has applied.
 func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 	if b.hub == nil {
 		return

@@ -75,8 +75,9 @@ func (p *entryPasts) of(n *Node, e *cache.Event) []byte {
 	return p.past
 }
 
-// omit handles an event that has no place in a log. If the proposer sends it in its stream, the entry's recorded
-// dependencies are incomplete for the messages that follow, so we drop them.
+// omit handles a logged event that has no broadcast.Place. If it is a shard channel message that the proposer sends to
+// other nodes, the entry's later messages depend on it too. The entry's recorded dependencies do not include it, so
+// omit discards them.
 func (p *entryPasts) omit(n *Node, e *cache.Event) {
 	if e.Message == cache.ShardMessage && n.nodeActor.broadcaster.spreadsShards() {
 		p.entry, p.past = e.Logged, nil

@@ -129,9 +129,9 @@ func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
 	return kept.list
 }
 
-// A script cannot wait for other actors or nodes. If a round's scripts call INFO, or count subscribers in a cluster
-// that looks like one server, the round therefore prefetches those facts before it starts. Package session calls them a
-// briefing (see session.Round.Briefing).
+// A script cannot wait for other actors or nodes. If the scripts in a round of commands call INFO, or count subscribers
+// in a cluster that looks like one server, the round therefore prefetches those facts before it starts. Package session
+// calls them a briefing (see session.Round.Briefing).
 
 // countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. At level.Listeners
 // and above, it may be followed by the names in a script.ChannelQuery.

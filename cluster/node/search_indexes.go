@@ -116,9 +116,9 @@ func adding(set *indexset.Set) indexset.Change {
 	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
 }
 
-// refresh calls then once this node knows every definition change that any node has acknowledged. If no leader confirms
-// that within leaderWait, then receives an error. The caller must hold the node actor's token, and then also runs with
-// it.
+// refresh runs the callback once this node knows every definition change that any node has acknowledged. If no leader
+// confirms that within leaderWait, the callback receives an error. The caller must hold the node actor's token, and the
+// callback also runs with that token.
 func (x *indexes) refresh(then func(error)) {
 	n := x.node
 	if n.ports.Indexes == nil {

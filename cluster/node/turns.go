@@ -8,8 +8,8 @@ import (
 	"duva/config"
 )
 
-// An actor's state has no lock. Code may only access it during one of that actor's turns, or while an actor.Hold has
-// the actor's token, which counts as a turn. This file contains the functions that run code in a turn. They are not
+// An actor's state has no lock. Code may only access it during one of that actor's turns (runs), or while an actor.Hold
+// has the actor's token, which counts as a turn. This file contains the functions that run code in a turn. They are not
 // interchangeable:
 //
 //	function                        owns                      caller             begins
@@ -34,7 +34,7 @@ import (
 // may run first. A replica's messages must follow its log order, so they use tellShard.
 //
 // None of these drops its work while the node is running. Timers and holds are delivered even to a full mailbox, and
-// tellShard panics in that case.
+// tellShard panics rather than drop a message.
 //
 // After a task from logState.after or tellShard, the actor completes any finished requests. A function that runs under
 // a hold has to do that itself, with shardActor.complete, or their clients will wait until a later turn.

@@ -6,9 +6,9 @@ import (
 	"duva/resp"
 )
 
-// Every replicated node serves reads, and tells the others about some of them at best. Before running a round that
-// contains OBJECT IDLETIME, a node therefore asks the others for those keys' idle times, and adopts the lowest. Nodes
-// that do not answer are ignored.
+// Every replicated node serves reads, but reports at most some of those reads to the others. Before running a round
+// that contains OBJECT IDLETIME, a node therefore asks the others for those keys' idle times, and adopts the lowest.
+// Nodes that do not answer are ignored.
 
 // idleTimeBatch limits the number of keys in one pipeline to a peer, because its replies are only read after all of it
 // has been sent.
@@ -47,7 +47,7 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 		args := [][]byte{[]byte("object"), []byte("idletime"), call.Keys[0].Bytes}
 		commands = c.sess.AppendForwarded(commands, call.DB, args)
 	}
-	// Add a PING, because a Line assumes that a lone command is a WATCH, and would need another round trip to undo it.
+	// Add a PING, because a Line assumes that a lone command is a WATCH, and would spend another round trip undoing it.
 	commands = resp.AppendCommandString(commands, "ping")
 	line.Forward(2, commands, len(batch)+1, func(answer []byte, _ bool, _ error) {
 		owner.schedule(func() {
