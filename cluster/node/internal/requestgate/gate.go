@@ -12,7 +12,9 @@ const (
 	// TickTime is the interval between calls to Gate.Tick.
 	TickTime = 25 * time.Millisecond
 
-	slowTicks  = 4  // an upload lapses after this many ticks
+	// A request that takes too long "lapses": it continues, but no longer counts toward Gate.Share. An upload lapses
+	// after slowTicks ticks.
+	slowTicks  = 4
 	stallTicks = 40 // all requests lapse if none has finished for this many ticks
 
 	// The stallTicks timeout doubles for each Share of overdue requests, up to maxDoublings times. Otherwise a slow
