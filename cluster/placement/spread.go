@@ -31,8 +31,8 @@ type offer struct {
 	to    nodes
 }
 
-// spread moves load from the most loaded node to the least loaded one until they differ by less than 2. If no shard can
-// move directly between the two, load is passed along a path of intermediate nodes.
+// spread moves load from the most loaded node to the least loaded one until they differ by less than 2, or nothing more
+// can move. If no shard can move directly between the two, load is passed along a path of intermediate nodes.
 func (p *plan) spread(load []int, f flow) {
 	if len(load) == 0 || slices.Max(load)-slices.Min(load) < 2 {
 		return
@@ -110,8 +110,8 @@ func (s *spreader) reach(node int) nodes {
 	return s.next[node]
 }
 
-// path returns the shortest path from an overloaded node to a node whose load is lower by at least 2, or nil if there
-// is none. It tries the most loaded nodes first.
+// path returns the shortest path from a loaded node to the least loaded node that it can reach, provided that their
+// loads differ by at least 2. It tries the most loaded nodes first, and returns nil if there is no such path.
 func (s *spreader) path() []int {
 	// Nodes reached by a failed search can be skipped in later ones, because later sources have no more load.
 	var seen nodes

@@ -70,8 +70,8 @@ func (p *plan) separate(shard int) {
 	}
 }
 
-// separateVoters swaps the roles of a learner and a voter if the learner's zone has fewer votes. A swap costs a copy of
-// the data.
+// separateVoters swaps the roles of a learner and a voter if the learner's zone has fewer votes. Turning a voter into a
+// learner costs a copy of the data.
 func (p *plan) separateVoters(shard int) {
 	seats := p.shards[shard]
 	for i := range seats {
