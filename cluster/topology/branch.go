@@ -11,7 +11,7 @@ import (
 
 // In a cluster without disks, a shard that has lost its quorum restarts empty, on a new branch of its history. This
 // takes two entries. The first closes the shard, and each member drops its replica when it sees that. The second is
-// proposed once every member has either done so or stopped. It lists the nodes that found the new branch.
+// proposed once every member has either done so or stopped. It lists the founders of the new branch.
 
 // BranchLevel is the lowest feature level at which a shard can restart empty.
 const BranchLevel = level.Branches

@@ -13,7 +13,8 @@ import (
 // Once a majority has replicas of the child shards, SplitDoneEntry replaces the parents with their children. Only then
 // may the children's membership change.
 //
-// Topology.Shards is indexed by shard number. Only the present shards have desired replicas.
+// Topology.Shards is indexed by shard number. Only the present shards (those that have not split) have desired
+// replicas.
 
 // Layout returns the mapping between shard numbers and slots. It is shared, so the caller must not call Split on it.
 func (t *Topology) Layout() *cache.Layout {
