@@ -7,9 +7,9 @@ import (
 	"duva/resp"
 )
 
-// Every node of a replicated server accepts writes, so each presents itself as a non-cluster Redis master and lists the
-// other nodes as its replicas. Operators can see the real roles in CLUSTER MEMBERS and in the INFO fields from
-// leaderFields.
+// Every node of a replicated server accepts writes, so by default each presents itself as a non-cluster Redis master
+// and lists the other nodes as its replicas. Operators can see the real roles in CLUSTER MEMBERS and in the INFO fields
+// from leaderFields.
 
 // errNoCluster is the error that Redis returns when cluster mode is disabled. Some libraries compare the whole string.
 const errNoCluster = "ERR This instance has cluster support disabled"
