@@ -34,8 +34,8 @@ type Containers interface {
 	Most() int
 
 	// Remain defers the rest of a long reply to encode, which is later called with the container as it is now. encode
-	// must append elements until the reply is most bytes long, and report whether it has appended the last one.
-	Remain(key int, v *types.Container, encode func(r *resp.Reply, v *types.Container, most int) (done bool))
+	// must append elements until the reply is maxBytes long, and report whether it has appended the last one.
+	Remain(key int, v *types.Container, encode func(r *resp.Reply, v *types.Container, maxBytes int) (done bool))
 
 	// Wait blocks the client of a blocking command. The command will run again later, with args as its arguments.
 	Wait(args [][]byte)
