@@ -89,11 +89,11 @@ func (s *server) checkAlarm(r *slog.Record) {
 }
 
 // descends reports whether group g is the same as ancestor, or was created from it by splits.
-func (s *server) descends(g, of raft.Group) bool {
-	if g <= of {
-		return g == of
+func (s *server) descends(g, ancestor raft.Group) bool {
+	if g <= ancestor {
+		return g == ancestor
 	}
-	children := s.member.Node.Layout().Children(int(of) - 1)
+	children := s.member.Node.Layout().Children(int(ancestor) - 1)
 	return slices.ContainsFunc(children, func(child int) bool { return s.descends(g, raft.Group(child+1)) })
 }
 

@@ -14,9 +14,9 @@ import (
 
 // fitting holds the state of the current fitting, and the outcome of earlier ones.
 type fitting struct {
-	runs  atomic.Bool
-	tight atomic.Bool  // the last fitting ended near the limit, so the next one only starts above it
-	rest  atomic.Int64 // bytes to load before trying again, after an unsuccessful fitting
+	runs    atomic.Bool
+	tight   atomic.Bool  // the last fitting ended near the limit, so the next one only starts above it
+	backoff atomic.Int64 // bytes to load before trying again, after an unsuccessful fitting
 
 	// The remaining fields are owned by the trainer actor.
 	misses  int64 // number of unsuccessful fittings
@@ -36,7 +36,7 @@ func (n *Node) nearLimit(limit int64) int64 {
 func (a *shardActor) wantsFitting() bool {
 	n, limit := a.node, a.limits.bytes
 	f := &n.memory.compression.fitting
-	possible := limit != 0 && a.limits.evicts && f.rest.Load() <= 0 && a.recovers() && n.Config().Compression
+	possible := limit != 0 && a.limits.evicts && f.backoff.Load() <= 0 && a.recovers() && n.Config().Compression
 	if !possible {
 		return f.runs.Load()
 	}
@@ -80,7 +80,7 @@ func (a *trainerActor) continueFitting(swept bool) bool {
 		return true
 	case tight && counted > limit:
 		f.misses++
-		f.rest.Store(f.misses * limit)
+		f.backoff.Store(f.misses * limit)
 	}
 	f.trained = false
 	f.tight.Store(tight)

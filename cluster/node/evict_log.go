@@ -123,7 +123,7 @@ func (l *shardLog) Prepare() {
 		}
 		freed := a.choose(&s.evictions, s.Number, room.Floor, bytes, items)
 		if freed == 0 {
-			s.restUntil = a.node.sys.Elapsed() + reportRest/2
+			s.restUntil = a.node.sys.Elapsed() + minReportGap/2
 			a.measure(s) // update the coldness: the other nodes must learn that no cold keys are left
 		}
 		return freed
@@ -261,7 +261,7 @@ func (a *shardActor) relieveShards() {
 		a.node.quotas.reportUrgently()
 	}
 	now := a.node.sys.Elapsed()
-	measures := now-a.measured >= reportRest
+	measures := now-a.measured >= minReportGap
 	if measures {
 		a.measured = now
 	}

@@ -55,7 +55,7 @@ func (urgentReport) toQuotas() {}
 
 const (
 	reportPeriod = 100 * time.Millisecond
-	reportRest   = 4 * time.Millisecond // minimum time between two reports
+	minReportGap = 4 * time.Millisecond // minimum time between two reports
 	// reportTTL is how long a report stays valid, and so how long a silent node can keep a shard from growing.
 	reportTTL    = time.Second
 	quotaMailbox = 1024
@@ -70,7 +70,7 @@ type shardFigures struct {
 }
 
 func (n *Node) startQuotas() {
-	n.quotas = &quotaActor{node: n, sent: -reportRest}
+	n.quotas = &quotaActor{node: n, sent: -minReportGap}
 	n.quotas.heard.Store(new([]heardReport))
 	n.quotas.ref = actor.Spawn[quotaMessage](n.sys, "quotas", quotaMailbox, n.quotas)
 }
@@ -124,9 +124,9 @@ func (q *quotaActor) Receive(m quotaMessage) {
 	}
 }
 
-// hurry sends the next report as soon as reportRest allows.
+// hurry sends the next report as soon as minReportGap allows.
 func (q *quotaActor) hurry(now time.Duration) {
-	switch rest := q.sent + reportRest - now; {
+	switch rest := q.sent + minReportGap - now; {
 	case q.hurrying:
 	case rest <= 0:
 		q.report(now)
