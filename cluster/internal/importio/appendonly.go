@@ -23,20 +23,21 @@ import (
 	"duva/persist/vfs"
 )
 
-// A server that starts in the directory of a Redis takes over its append-only files: it turns them into a dump, which it then loads
-// like any other. The files do not change. Later starts leave them out: see takenFile.
+// A server that starts in a Redis data directory takes over the append-only files there. It converts them to a dump,
+// which it then loads as usual. The files are not modified, and are ignored on later startups (see takenFile).
 
-// AppendOnly is a set of append-only files of Redis that the server has to take over.
+// AppendOnly is a set of Redis append-only files that the server needs to take over.
 type AppendOnly struct {
 	cfg     *config.Config
-	name    string   // of the manifest, or of the only file
-	files   []string // in the order in which they are read
+	name    string   // path of the manifest, or of the single file
+	files   []string // in replay order
 	changed time.Time
-	stamp   string // covers the names and sizes of the files, because Redis only appends to them or replaces them
+	stamp   string // hash of the files' names and sizes; Redis only appends to or replaces them
 }
 
-// FindAppendOnly returns the append-only files in the directory of the server, or nil if it has none or starts without them. logged reports
-// whether the directory has a log with the keys of the server. The warnings are about files that the server leaves out.
+// FindAppendOnly returns the append-only files in the server's directory, or nil if there are none or the server will
+// not load them. logged says whether the directory has a write-ahead log with the server's keys. The warnings describe
+// files that the server ignores.
 func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []string, err error) {
 	a = &AppendOnly{cfg: cfg}
 	err = a.list()
@@ -73,12 +74,12 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 
 func (a *AppendOnly) path(name string) string { return filepath.Join(a.cfg.Dir, name) }
 
-// fault adds the file and a way out to an error.
+// wrapError adds the file name and a workaround to err.
 func (a *AppendOnly) fault(name string, err error) error {
 	return fmt.Errorf("cannot take over the append-only files of Redis: %s: %w. No file has changed; to start without these keys, move %s away", name, err, a.name)
 }
 
-// list finds the files. Since Redis 7.0 a manifest lists them, and before there was only one.
+// list finds the files. Since Redis 7.0, a manifest lists them. Earlier versions have a single file.
 func (a *AppendOnly) list() error {
 	dir, single := a.cfg.AppendDirName, a.cfg.AppendFileName
 	a.name = filepath.Join(dir, single+".manifest")
@@ -105,7 +106,7 @@ func (a *AppendOnly) list() error {
 	return err
 }
 
-// add adds the next file.
+// add appends a file to the set, and updates the stamp and modification time.
 func (a *AppendOnly) add(name string, info fs.FileInfo) {
 	a.files = append(a.files, name)
 	a.stamp = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %q %d", a.stamp, name, info.Size())))
@@ -114,7 +115,7 @@ func (a *AppendOnly) add(name string, info fs.FileInfo) {
 	}
 }
 
-// others returns a warning about an append-only file that the settings do not name.
+// others returns a warning if the directory has an append-only file under a name other than the configured one.
 func (a *AppendOnly) others() []string {
 	for _, pattern := range []string{"*.aof", "*/*.incr.aof"} {
 		if found, _ := fs.Glob(os.DirFS(a.cfg.Dir), pattern); len(found) > 0 {
@@ -125,7 +126,7 @@ func (a *AppendOnly) others() []string {
 	return nil
 }
 
-// Check reads all files, and returns the error that TakeOver would return because of them.
+// Check reads all the files without converting them, and returns any error that their contents would cause in TakeOver.
 func (a *AppendOnly) Check() (warnings []string, err error) {
 	var lost lossList
 	_, warnings, err = a.replay(context.Background(), lost.add)
@@ -133,7 +134,8 @@ func (a *AppendOnly) Check() (warnings []string, err error) {
 	return append(warnings, "the next start takes over the keys of Redis in "+a.name), err
 }
 
-// TakeOver writes the keys of the files as the dump of the server. After an error, or if ctx ends, the next start can do so again.
+// TakeOver writes the keys in the files to the server's dump. If it fails or ctx is canceled, the next startup can try
+// again.
 func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 	began := time.Now()
 	log.Info("converting the Redis AOF", "file", a.name)
@@ -151,13 +153,13 @@ func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("cannot write the keys of %s to %s: %w", a.name, a.cfg.DBFilename, err)
 	}
-	debug.FreeOSMemory() // the server needs the same memory once more
+	debug.FreeOSMemory() // loading the dump will need the same memory again
 	log.Info("converted the Redis AOF to an RDB file; the AOF will not be read or changed again",
 		"file", a.name, "keys", keys, "took", time.Since(began))
 	return nil
 }
 
-// replay reads all files. As in Redis, only the last one may end within a command.
+// replay reads all the files. As in Redis, only the last one may end in the middle of a command.
 func (a *AppendOnly) replay(ctx context.Context,
 	report func(*rdb.Loss)) (r *importer.Replay, warnings []string, err error) {
 	r = importer.NewReplay(a.cfg.Databases, [2]uint64{rand.Uint64(), rand.Uint64()}, time.Now().UnixMilli())

@@ -14,11 +14,11 @@ import (
 	"duva/resp"
 )
 
-// load creates the keys and indexes of the dump, after it has checked all of them.
+// load checks the entire dump, and then creates its keys and indexes.
 func (m *importing) load(dump *io.SectionReader) error {
 	m.enter(importChecks)
 	indexes, err := m.check(dump)
-	if err != nil && m.changes { // in a further attempt
+	if err != nil && m.changes { // on a retry, keys have already changed
 		return err
 	}
 	if err != nil {
@@ -42,7 +42,8 @@ func (m *importing) load(dump *io.SectionReader) error {
 	return m.idle()
 }
 
-// check returns the reason why a dump must not be loaded. Otherwise it returns the FT.CREATE of the indexes that only the source can describe.
+// check returns an error if the dump must not be loaded. Otherwise it returns FT.CREATE commands for the indexes whose
+// definitions had to be fetched from the source.
 func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error) {
 	var skipped int64
 	absent := func(db int, key []byte) error {
@@ -87,15 +88,15 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 	return indexes, cmp.Or(m.obstacle, err)
 }
 
-// checkAbsent sends a command that replies with a positive number if a key exists. Unlike EXISTS, MEMORY USAGE counts
-// no miss.
+// checkAbsent queues a command that returns a positive number if the key exists. It uses MEMORY USAGE because EXISTS
+// would count as a keyspace miss.
 func (m *importing) checkAbsent(db int, key []byte) error {
 	args := [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
-	lane := m.laneFor(args[1:]) // it expects the key in the second word
+	lane := m.laneFor(args[1:]) // laneFor expects the key as the second word
 	return lane.put(laneJob{db: db, offset: m.first, checks: true}, args)
 }
 
-// create passes the commands of a dump to put, and its binary JSON documents to early, unless that is nil.
+// create passes a dump's commands to put. If early is not nil, it receives the keys of binary JSON documents.
 func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) error, early *earlyCopies) error {
 	d = d.For(m.target)
 	if m.skips != nil {
@@ -123,17 +124,17 @@ func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) err
 	}
 }
 
-// put passes a command of a dump to its lane.
+// put queues one of a dump's commands on its lane.
 func (m *importing) put(db int, args [][]byte) error {
 	return m.laneFor(args).put(laneJob{db: db, offset: m.first}, args)
 }
 
-// nearBytes is the length of the stream that may be left when an import has caught up with its source for the first time.
+// nearBytes is the replication lag, in bytes, at or below which an import first counts as caught up with its source.
 const nearBytes = 64 << 10
 
-// apply runs the commands of the stream until the import ends.
+// apply runs the commands in the replication stream until the import ends.
 func (m *importing) apply() error {
-	m.stripes = 1 // later copies must keep their order with the stream
+	m.stripes = 1 // from now on, copied keys must stay in order with the stream
 	m.enter(importCatches)
 	m.srv.Log.Info("import finished the full sync", "source", m.server.Address, "keys", m.keys)
 	var p resp.Parser
@@ -196,12 +197,13 @@ func (m *importing) apply() error {
 			m.mu.Lock()
 			m.handled = handled
 			m.mu.Unlock()
-			outbound.Signal(m.moved) // the lanes may have all replies already
+			outbound.Signal(m.moved) // the lanes may already have received all replies
 		}
 	}
 }
 
-// replied handles the end of a command in a lane. For a check without a fault, the key exists.
+// replied handles the result of a lane's command. errText is "" on success. For an existence check (see checkAbsent),
+// success means that the key exists.
 func (m *importing) replied(job *laneJob, fault string) {
 	if fault != "" && m.skips == nil && m.repeatsLibraryChange(job, fault) {
 		return
@@ -225,7 +227,7 @@ func (m *importing) replied(job *laneJob, fault string) {
 	case m.skips != nil && m.skips.settles(command, fault):
 	case m.stream != nil:
 		err = m.plan.Ended(job.db, command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.Node.Now()})
-	case fault != "": // in a restore no command follows that could come late
+	case fault != "": // a restore has no stream, so no command can arrive late
 		err = m.plan.Failed(job.db, command, fault)
 	}
 	if err != nil {
@@ -233,9 +235,9 @@ func (m *importing) replied(job *laneJob, fault string) {
 	}
 }
 
-// appliedLocked returns the offset up to which the stream has taken effect here. The caller holds m.mu.
+// appliedLocked returns the offset up to which the stream has been applied locally. The caller must hold m.mu.
 func (m *importing) appliedLocked() int64 {
-	applied := m.handled // before the lanes: later commands have later offsets
+	applied := m.handled // read before the lanes, because later commands have higher offsets
 	for _, l := range m.lanes {
 		if offset, ok := l.oldest(); ok {
 			applied = min(applied, offset)
@@ -252,7 +254,7 @@ func (m *importing) applied() int64 {
 
 var errLate = errors.New("this server has not caught up in time: see stream_behind_bytes in IMPORT STATUS, or let the writes wait longer")
 
-// await waits until done returns true. until is the latest time; zero: there is none. One goroutine at a time may wait.
+// await waits until done returns true. until is the deadline, or zero for none. Only one goroutine may wait at a time.
 func (m *importing) await(until time.Time, done func() bool) error {
 	var late <-chan time.Time
 	if !until.IsZero() {
@@ -270,7 +272,7 @@ func (m *importing) await(until time.Time, done func() bool) error {
 	return nil
 }
 
-// idle waits until the lanes have all replies.
+// waitIdle waits until the lanes have received all replies.
 func (m *importing) idle() error { return m.idleBy(time.Time{}) }
 
 func (m *importing) idleBy(until time.Time) error {

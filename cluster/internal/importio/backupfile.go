@@ -9,11 +9,12 @@ import (
 	"duva/persist/vfs"
 )
 
-// A server with a log does not load its RDB file. Whoever puts a backup there means to restore it, so the server
-// refuses to start. The file datadir.FromBackup tells a new backup from the one with which the log has begun.
-// A backup of this very log only causes a warning: it may just have been taken there, and the log has all its writes.
+// A server with a write-ahead log does not load its RDB file. Anyone who puts a backup there presumably wants it
+// restored, so the server refuses to start instead of ignoring it. The file datadir.FromBackup distinguishes a new
+// backup from the one that the log started from. A backup of this same log causes only a warning, because it may simply
+// have been saved there, and the log has all of its writes.
 
-// backupStamp returns the stamp of the RDB file if it is a backup, or "".
+// backupStamp returns the RDB file's stamp (see stampOf) if the file is a backup, or "".
 func backupStamp(cfg *config.Config) string {
 	path := dumpPath(cfg)
 	if !hasField(path, datadir.BackupField) {
@@ -22,20 +23,20 @@ func backupStamp(cfg *config.Config) string {
 	return stampOf(path)
 }
 
-// notedBackup returns the backupStamp of the last start. known is false if that has left no note.
+// notedBackup returns the backupStamp recorded at the last startup. known is false if none was recorded.
 func notedBackup(cfg *config.Config) (stamp string, known bool) {
 	text, err := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.FromBackup, 1<<10)
 	return string(text), err == nil
 }
 
-// isOwnBackup reports whether the RDB file is a backup of the log beside it.
+// isOwnBackup reports whether the RDB file is a backup of the log in the same directory.
 func isOwnBackup(cfg *config.Config) bool {
 	mark, _ := readField(dumpPath(cfg), datadir.LogField)
 	owner, err := persist.Owner(vfs.OS(cfg.Dir))
 	return err == nil && mark == datadir.LogMark([16]byte(owner.Repl[:]))
 }
 
-// ignoredBackup returns an error if a backup of another log has appeared since the last start.
+// checkIgnoredBackup returns an error if a backup of a different log has appeared since the last startup.
 func ignoredBackup(cfg *config.Config) error {
 	noted, known := notedBackup(cfg)
 	if stamp := backupStamp(cfg); !known || stamp == "" || stamp == noted || isOwnBackup(cfg) {
@@ -46,7 +47,7 @@ func ignoredBackup(cfg *config.Config) error {
 		cfg.DBFilename, datadir.LogFiles())
 }
 
-// noteBackup checks the RDB file at a start, and notes it for the next one. For logged see CheckDirectory.
+// noteBackup checks the RDB file at startup, and records its stamp for the next startup. See CheckDirectory for logged.
 func noteBackup(cfg *config.Config, logged bool) error {
 	if err := ignoredBackup(cfg); logged && err != nil {
 		return err
@@ -57,7 +58,7 @@ func noteBackup(cfg *config.Config, logged bool) error {
 		return nil
 	}
 	if err := vfs.WriteFile(disk, datadir.FromBackup, []byte(stamp)); err != nil {
-		_ = disk.Remove(datadir.FromBackup) // a full disk must prevent neither this start nor the next one
+		_ = disk.Remove(datadir.FromBackup) // a full disk must not prevent this startup or the next
 	}
 	return nil
 }

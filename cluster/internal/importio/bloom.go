@@ -2,8 +2,8 @@ package importio
 
 import "duva/cache"
 
-// adoptBloomDefaults reads the source's settings for new Bloom filters, when its stream has the first command for one.
-// A source that has no such settings, or does not show them, leaves the defaults of this server.
+// adoptBloomDefaults fetches the source's defaults for new Bloom filters when the first BF command appears in the
+// stream. If the source has no such settings, or does not reveal them, this server's defaults apply.
 func (m *importing) adoptBloomDefaults(name []byte) {
 	if m.knowsBloom || len(name) < 3 || !cache.Is(name[:3], "bf.") {
 		return

@@ -13,11 +13,12 @@ import (
 	"duva/resp"
 )
 
-// copiedAtOnce is the number of keys in one request to the source.
+// copyBatchSize is the number of keys fetched in one request to the source.
 const copiedAtOnce = 128
 
-// copyKeys copies the present values of some keys. read is readDump or readText. The source has sourceSilence for each
-// key. With force it leaves a key as it is here if this server cannot hold its value.
+// copyKeys copies the current values of keys from the source. read is readDump or readText. sourceTimeout applies to
+// each key separately. With force, a key whose value this server cannot store is left unchanged instead of causing an
+// error.
 func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, force bool) error {
 	c.Out = c.Out[:0]
 	for _, key := range keys {
@@ -28,7 +29,7 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 	if err := c.Send(c.Out, deadline()); err != nil {
 		return err
 	}
-	var documents []importer.Key // that need readText
+	var documents []importer.Key // keys to fetch again with readText
 	for _, key := range keys {
 		if err := c.Until(deadline()); err != nil {
 			return err
@@ -68,7 +69,7 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 	return nil
 }
 
-// copyKey gives a key the value that it has at the source.
+// copyKey sets a key to the value found on the source, or deletes it if there is none.
 func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 	name := []byte(key.Name)
 	if !found.Exists {
@@ -87,8 +88,8 @@ func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 	return m.create(d, m.put, nil)
 }
 
-// copied takes a key from those that are aside. Call it before the commands that copy the key: if they fail,
-// it returns there.
+// copied removes a key from the set of keys to copy. Call it before sending the commands that copy the key, because a
+// failure adds the key back.
 func (m *importing) copied(key importer.Key) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -6,28 +6,28 @@ import (
 	"duva/cache"
 )
 
-// demand is what a dump needs from one server.
+// demand is the memory that a dump needs on one server.
 type demand struct {
-	key   []byte  // any key in one of the shards that the server leads; nil: the dump has none
-	bytes int64   // a lower bound without compression
-	freed int64   // the memory of the values that it replaces; see countExisting
-	kept  []int64 // the offsets of the items that it skips; likewise
+	key   []byte  // a key in one of the shards that the server leads, or nil if the dump has none
+	bytes int64   // a lower bound, before compression
+	freed int64   // memory used by the values that the load replaces; see countExisting
+	kept  []int64 // offsets of the items that the load skips; see countExisting
 
 	all *demands
 }
 
-// has reports whether the server is known to store a key.
+// has reports whether the server is known to store key.
 func (d *demand) has(key []byte) bool { return slices.Contains(d.all.storing(key), d) }
 
-// demands divides a dump among the leaders. A node knows only its own replicas, so each other leader counts with just
-// the shards that it leads.
+// demands divides a dump's memory needs among the leaders. A node knows only its own replicas, so every other leader is
+// charged only for the shards that it leads.
 type demands struct {
 	layout  *cache.Layout
-	byShard [][]*demand // the leader comes first
-	written []*demand   // those with a key
+	byShard [][]*demand // servers that store each shard, leader first
+	written []*demand   // the demands whose key is set
 }
 
-// placement is what a node knows about the places of keys.
+// placement is a node's knowledge of where keys are stored.
 type placement interface {
 	RoutedLayout() *cache.Layout
 	Leader(shard int) (address string, here bool)
@@ -57,7 +57,7 @@ func (all *demands) storing(key []byte) []*demand {
 	return all.byShard[all.layout.Shard(all.layout.Slot(key))]
 }
 
-// of returns the demands of the servers that store a key of the dump, and notes that its leader gets a write.
+// of returns the demands of the servers that store key, and records that the key's leader will receive a write.
 func (all *demands) of(key []byte) []*demand {
 	servers := all.storing(key)
 	if leader := servers[0]; leader.key == nil {

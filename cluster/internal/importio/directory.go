@@ -21,17 +21,19 @@ import (
 	"duva/persist/vfs"
 )
 
-// Redis and this server may take turns in a directory, or even run there together. So the server notes which files of Redis it has taken
-// over. It warns of all others, and replaces no other dump of Redis without a copy. The times of files cannot tell them apart, because each
-// server writes when it stops, and copies have times of their own.
+// Redis and this server may use a directory alternately, or even at the same time. So the server records which Redis
+// files it has taken over. It warns about all others, and never overwrites any other Redis dump without keeping a copy.
+// File timestamps cannot identify the files, because both servers write on shutdown, and copying a file changes its
+// timestamp.
 
-// takenFile has the two stamps of taken, each in a line.
+// takenFile stores the two stamps in taken, one per line.
 const takenFile = datadir.FromRedis
 
-// taken has the stamps of the files of Redis that the server has taken over last. An empty stamp means none.
+// taken holds the stamps (fingerprints) of the Redis files that the server most recently took over. An empty stamp
+// means none.
 type taken struct{ appendOnly, dump string }
 
-// readTaken reads takenFile. If that fails, all files of Redis count as new.
+// readTaken reads takenFile. If that fails, all Redis files are treated as new.
 func readTaken(dir string) (t taken) {
 	text, _ := vfs.ReadFile(vfs.OS(dir), takenFile, 1<<10)
 	t.appendOnly, t.dump, _ = strings.Cut(strings.TrimSuffix(string(text), "\n"), "\n")
@@ -44,8 +46,8 @@ func (t taken) write(dir string) error {
 
 func dumpPath(cfg *config.Config) string { return filepath.Join(cfg.Dir, cfg.DBFilename) }
 
-// inspectDump reports whether a dump is from this server. For any other file it returns a stamp, which covers the size, the header with the
-// time of its creation, and the checksum at the end. Without a file, both results are zero.
+// inspectDump reports whether a dump was written by Duva. For any other file, it returns a stamp that covers the size,
+// the header with its creation time, and the trailing checksum. If there is no file, both results are zero.
 func inspectDump(path string) (own bool, stamp string) {
 	if hasField(path, node.AuxVersion) {
 		return true, ""
@@ -53,13 +55,13 @@ func inspectDump(path string) (own bool, stamp string) {
 	return false, stampOf(path)
 }
 
-// hasField reports whether an RDB file has a field before its first key.
+// hasField reports whether an RDB file has the named auxiliary field before its first key.
 func hasField(path, name string) bool {
 	_, found := readField(path, name)
 	return found
 }
 
-// readField returns the value of such a field.
+// readField returns the value of an auxiliary field that precedes an RDB file's first key.
 func readField(path, name string) (value string, found bool) {
 	f, size := openRegular(path)
 	if f == nil {
@@ -83,25 +85,26 @@ func openRegular(path string) (f *os.File, size int64) {
 	if err != nil || !info.Mode().IsRegular() {
 		return nil, 0
 	}
-	f, _ = os.Open(path) // nil after an error
+	f, _ = os.Open(path) // f is nil on error
 	return f, info.Size()
 }
 
-// stampOf returns the stamp of a file, or "" if there is none.
+// stampOf returns a file's stamp, a fingerprint of its size and its first and last 4 KB. It returns "" if there is no
+// such file.
 func stampOf(path string) string {
 	f, size := openRegular(path)
 	if f == nil {
 		return ""
 	}
 	defer f.Close()
-	var ends [2][4096]byte // a part that cannot be read stays zero
+	var ends [2][4096]byte // any part that cannot be read stays zero
 	_, _ = f.ReadAt(ends[0][:], 0)
 	_, _ = f.ReadAt(ends[1][:], max(0, size-int64(len(ends[1]))))
 	return fmt.Sprintf("%d %x", size, sha256.Sum256(append(ends[0][:], ends[1][:]...)))
 }
 
-// unloadedDump returns a warning if a directory with a log has a dump of Redis that the server has never loaded,
-// or a backup of that log.
+// unloadedDump returns a warning if a directory with a write-ahead log also has a backup of that log, or a Redis dump
+// that the server has never loaded.
 func unloadedDump(cfg *config.Config) (warnings []string) {
 	if isOwnBackup(cfg) {
 		return []string{fmt.Sprintf("%s is an earlier backup of this server, and is not loaded because there is a "+
@@ -117,8 +120,8 @@ func unloadedDump(cfg *config.Config) (warnings []string) {
 		"next save will rename the file to %[1]s%[2]s", cfg.DBFilename, redisDumpSuffix, datadir.LogFiles())}
 }
 
-// CheckDirectory reads the dump or the append-only files that the next start would load, and returns its warnings and its error. logged
-// reports whether the directory has a log with the keys of the server.
+// CheckDirectory reads the dump or append-only files that the next startup would load, and returns the warnings and
+// error that it would produce. logged says whether the directory has a write-ahead log with the server's keys.
 func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
 	files, warnings, err := FindAppendOnly(cfg, logged)
 	switch {
@@ -128,7 +131,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 		return files.Check()
 	case logged:
 		return append(warnings, unloadedDump(cfg)...), ignoredBackup(cfg)
-	case cfg.Member() && !cfg.Cluster: // it only joins a cluster
+	case cfg.Member() && !cfg.Cluster: // the node only joins a cluster, so it loads no dump
 		return warnings, nil
 	}
 	var lost lossList
@@ -138,7 +141,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 	return append(warnings, lost.warnings()...), nil
 }
 
-// checkDump reads the dump to its end, if there is one.
+// checkDump reads the entire dump, if there is one.
 func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
 	f, err := os.Open(dumpPath(cfg))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -167,7 +170,7 @@ func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
 	}
 }
 
-// allowsDatabase returns an error if the server cannot have keys in a database.
+// checkDatabase returns an error if db is not one of the configured databases.
 func allowsDatabase(cfg *config.Config, db int) error {
 	if db >= cfg.Databases {
 		return fmt.Errorf("there are keys in database %d, but the setting databases is %d", db, cfg.Databases)
@@ -175,8 +178,9 @@ func allowsDatabase(cfg *config.Config, db int) error {
 	return nil
 }
 
-// EnterDirectory takes over the append-only files of Redis if that is due, and warns of files that the server leaves out. It returns the
-// disk for the server's files, as a function of the path to which the directory may move. For logged see CheckDirectory.
+// EnterDirectory takes over Redis append-only files if necessary, and warns about files that the server ignores. It
+// returns a function that opens the server's data directory, given its path, because the directory may move. See
+// CheckDirectory for logged.
 func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 	log *slog.Logger) (func(dir string) vfs.Disk, error) {
 	if err := noteBackup(cfg, logged); err != nil {
@@ -198,7 +202,7 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 	t := readTaken(cfg.Dir)
 	if _, stamp := inspectDump(dumpPath(cfg)); !logged && stamp != "" && stamp != t.dump {
 		t.dump = stamp
-		_ = t.write(cfg.Dir) // without the note, a later start warns and keeps a copy in vain
+		_ = t.write(cfg.Dir) // on failure, a later startup just warns and keeps a needless copy
 	}
 	name := cfg.DBFilename
 	return func(dir string) vfs.Disk {
@@ -207,20 +211,22 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 }
 
 const (
-	redisDumpSuffix = datadir.RedisSuffix // is added to the name of a dump of Redis that the server keeps
-	mostRedisDumps  = 100                 // if the directory has so many of them, the dump of the server fails
+	redisDumpSuffix = datadir.RedisSuffix // appended to the name of a preserved Redis dump
+	mostRedisDumps  = 100                 // with this many preserved dumps, the server's own save fails
 )
 
-// dumpKeeper is a disk that keeps a dump of Redis under another name before a new dump replaces it.
+// dumpKeeper is a vfs.Disk that preserves a Redis dump under another name before a new dump replaces it.
 type dumpKeeper struct {
 	vfs.Disk
 	dir, dump string
-	loaded    string // the stamp of a dump that needs no copy, because the server has its keys
+	loaded    string // stamp of a dump that needs no copy, because the server loaded its keys
 	log       *slog.Logger
 
 	mu    sync.Mutex
-	known string // the stamp of the dump that this process has found at its start, or written last
-	kept  string // the path of this process's copy, which the next one replaces: a Redis that still runs must not fill the disk
+	known string // stamp of the dump that this process found at startup or last wrote
+	// kept is the path of the Redis dump that this process preserved. The next one overwrites it, so that a Redis that
+	// is still running cannot fill the disk.
+	kept string
 }
 
 func keepRedisDumps(cfg *config.Config, loaded string, log *slog.Logger) *dumpKeeper {
@@ -228,7 +234,7 @@ func keepRedisDumps(cfg *config.Config, loaded string, log *slog.Logger) *dumpKe
 		known: stampOf(dumpPath(cfg))}
 }
 
-// Free serves vfs.Free.
+// Free reports the free disk space, for vfs.Free.
 func (k *dumpKeeper) Free() (int64, bool) { return vfs.Free(k.Disk) }
 
 // Rename implements vfs.Disk.
@@ -252,14 +258,14 @@ func (k *dumpKeeper) Rename(from, to string) error {
 	return err
 }
 
-// keepOther sets a dump of Duva aside that has appeared while this server ran: that of a second server in the
-// directory, or a backup. It replaces the last such file, so that two servers cannot fill the disk.
+// keepOther preserves a Duva dump that appeared while this server was running, such as a backup or the dump of a second
+// server in the same directory. It overwrites the previous such file, so that two servers cannot fill the disk.
 func (k *dumpKeeper) keepOther(dump string) error {
 	if stampOf(dump) == k.known || !hasField(dump, node.AuxVersion) {
 		return nil
 	}
 	name := dump + datadir.OtherSuffix
-	_ = os.Remove(name) // so that the link succeeds
+	_ = os.Remove(name) // os.Link fails if the name exists
 	if os.Link(dump, name) != nil {
 		if err := os.Rename(dump, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -269,7 +275,8 @@ func (k *dumpKeeper) keepOther(dump string) error {
 	return nil
 }
 
-// keep gives the dump a second name if it needs a copy. With a link, the directory has a dump at each moment.
+// keep gives a Redis dump a second name if it must be preserved. Using a hard link means that the directory is never
+// without a dump.
 func (k *dumpKeeper) keep(dump string) error {
 	if _, stamp := inspectDump(dump); stamp == "" || stamp == k.loaded {
 		return nil

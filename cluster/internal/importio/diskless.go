@@ -21,7 +21,7 @@ const (
 // the reserve that importer.Fits keeps.
 const diskCheckBytes = 8 << 20
 
-// nextPart returns the buffered bytes that certainly belong to a diskless dump, and whether they are its last.
+// nextPart returns the buffered bytes that certainly belong to a diskless dump, and whether they complete it.
 func (c *sourceConn) nextPart(mark []byte) (part []byte, last bool) {
 	part, rest, last := bytes.Cut(c.In, mark)
 	if !last { // the input may end with the first bytes of the mark
@@ -32,8 +32,8 @@ func (c *sourceConn) nextPart(mark []byte) (part []byte, last bool) {
 	return part, last
 }
 
-// copyDiskless copies a dump up to its mark. It calls progress with the size so far, and diskFree for the free space as
-// in importer.Fits. lost reports whether the error belongs to the connection.
+// copyDiskless copies a dump up to its end mark. It calls progress with the size so far, and diskFree for the free
+// space to pass to importer.Fits. lost reports whether err is a connection error.
 func (c *sourceConn) copyDiskless(
 	to io.Writer, mark []byte, diskFree func() int64, progress func(size int64),
 ) (size int64, lost bool, err error) {
@@ -62,7 +62,7 @@ func (c *sourceConn) copyDiskless(
 	}
 }
 
-// receiveDiskless is receiveDump for a dump that ends with a mark.
+// receiveDiskless implements receiveDump for a dump that ends with a mark.
 func (m *importing) receiveDiskless(c *sourceConn, mark []byte) (dump TempFile, size int64, lost bool, err error) {
 	if dump, err = NewTempFile(m.srv.Node.Config().Dir); err != nil {
 		return dump, 0, false, err
@@ -74,8 +74,8 @@ func (m *importing) receiveDiskless(c *sourceConn, mark []byte) (dump TempFile, 
 	return dump, size, lost, err
 }
 
-// estimateSize records the progress of a diskless dump. The source's memory usage stands in for the total, which is
-// usually smaller. The estimate stays above got, so that the transfer never looks complete too early.
+// estimateSize records the progress of a diskless dump. The source's memory usage is used as the total, although the
+// dump is usually smaller. The estimate stays above got, so that the transfer never looks complete too early.
 func (m *importing) estimateSize(got int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

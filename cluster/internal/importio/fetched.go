@@ -14,11 +14,13 @@ import (
 	"duva/persist/vfs"
 )
 
-// OwnData names the data in the directory of a server without a log that no backup may replace, or returns "". A file
-// from FetchDump does not count. Otherwise a server that never saves would return to the same old backup at each start.
+// OwnData describes the existing data, in the directory of a server without a write-ahead log, that a backup must not
+// replace. It returns "" if there is none. A file written by FetchDump does not count, or a server that never saves
+// would go back to the same old backup on every startup.
 func OwnData(cfg *config.Config) string {
 	dump := dumpPath(cfg)
-	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10) // without it, any file is the server's own
+	// If this file is missing, any dump counts as the server's own.
+	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10)
 	present := stampOf(dump)
 	fetched := present != "" && slices.Contains(strings.Split(string(noted), "\n"), present)
 	_, err := os.Lstat(dump)
@@ -32,8 +34,9 @@ func OwnData(cfg *config.Config) string {
 	return ""
 }
 
-// FetchDump makes a backup the RDB file of a server without OwnData. fetch writes the backup, and reports whether there
-// is one. datadir.Fetched has the stamps of the last two, so the process may end between any two steps.
+// FetchDump installs a backup as the RDB file of a server that has no OwnData. fetch writes the backup, and reports
+// whether one exists. datadir.Fetched holds the stamps of both the previous file and the new one, so a crash between
+// any two steps is safe.
 func FetchDump(cfg *config.Config, fetch func(io.Writer) (found bool, err error)) error {
 	disk, dump := vfs.OS(cfg.Dir), dumpPath(cfg)
 	present := stampOf(dump)

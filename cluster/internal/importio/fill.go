@@ -17,12 +17,13 @@ import (
 	"duva/resp"
 )
 
-// fillWindow is the number of bytes after which Fill waits for all replies. It bounds the memory of the lanes, however
-// many there are.
+// fillWindow is the number of bytes after which Fill waits for all replies. It bounds the lanes' total memory,
+// regardless of their number.
 const fillWindow = 4 << 20
 
-// Fill is Restore with Replace for a cluster that serves no clients yet. It makes one attempt, and tells progress how
-// many bytes of the dump are restored. missing describes what the cluster lacks although Fill has succeeded.
+// Fill restores a dump into a cluster that is not yet serving clients, like Restore with Replace. It makes one attempt,
+// and calls progress with the number of bytes restored so far. On success, missing describes anything that was not
+// restored.
 func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func(int64)) (missing []string, err error) {
 	m, err := s.newRestore(Replace)
 	if err != nil {
@@ -47,7 +48,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	err = m.repeat(dump, func() error { return m.fill(rewound(dump), progress) })
 	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)
 	if err != nil && !full {
-		_ = m.idleBy(time.Now().Add(undoStall)) // so that no write disturbs the next attempt
+		_ = m.idleBy(time.Now().Add(undoStall)) // keep in-flight writes out of the next attempt
 		return nil, clause{err}
 	}
 	lack, err := m.shortage(dump, full)
@@ -64,7 +65,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 
 func rewound(r *io.SectionReader) *io.SectionReader { return io.NewSectionReader(r, 0, r.Size()) }
 
-// fill sends the commands of a dump, until confirm fails.
+// fill sends a dump's commands, and stops early if confirm fails.
 func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 	inFlight := 0
 	put := func(db int, args [][]byte) error {
@@ -75,7 +76,7 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 		}
 		inFlight, err = 0, cmp.Or(m.confirm(), err)
 		if err == nil {
-			offset, _ := dump.Seek(0, io.SeekCurrent) // which cannot fail
+			offset, _ := dump.Seek(0, io.SeekCurrent) // cannot fail
 			progress(offset)
 		}
 		return err
@@ -86,7 +87,8 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 	return m.confirm()
 }
 
-// confirm waits for all replies, and returns an error if memory has run out, or a definition has failed.
+// confirm waits for all replies. It returns an error if a server ran out of memory, or a library or index could not be
+// created.
 func (m *importing) confirm() error {
 	err := m.idle()
 	m.mu.Lock()
@@ -97,8 +99,8 @@ func (m *importing) confirm() error {
 	return err
 }
 
-// shortage says how many keys of a dump have found no room, and how much they need. It returns "" if all are here. full
-// reports whether a server has refused a write.
+// shortage describes how many of a dump's keys did not fit, and how much memory they need. It returns "" if all keys
+// are present. full says whether a server rejected a write because it was out of memory.
 func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) {
 	here, err := m.askTargetStats()
 	if err != nil || !full && here.evictions.since(nil) == 0 {
@@ -108,7 +110,7 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 	if err != nil || !full && here.keys.All >= keys {
 		return "", err
 	}
-	const margin = 1.1 // for unequal shards
+	const margin = 1.1 // allows for uneven shards
 	limit := float64(m.srv.Node.Config().MaxMemory) / (1 << 20)
 	need := "the nodes need a higher maxmemory"
 	if limit > 0 && here.keys.All > 0 && here.keys.All < keys {
@@ -120,7 +122,8 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 	return fmt.Sprintf("%d of %d keys were evicted, and %s", keys-here.keys.All, keys, need), nil
 }
 
-// liveKeys counts the keys of a dump that have not expired, and that no origin owns. It passes each to visit, if any.
+// liveKeys counts the keys in a dump that have not expired and are not owned by an origin. If visit is not nil, it is
+// called for each of them.
 func (m *importing) liveKeys(dump *io.SectionReader, visit func(*rdb.Reader, rdb.Event)) (keys int64, err error) {
 	in := importer.NewReader(rewound(dump), dump.Size())
 	for now := m.srv.Node.Now(); ; {

@@ -12,16 +12,16 @@ import (
 	"duva/resp"
 )
 
-// CatchUpTime is how long FINISH waits without progress while the source still accepts writes, unless it may pause the
-// source for longer. The tests raise it.
+// CatchUpTime is how long FINISH waits without progress while the source is still accepting writes. If FINISH is
+// allowed a longer pause, that applies instead. Tests raise it.
 var CatchUpTime = 10 * time.Second
 
 // finished is the result of IMPORT FINISH.
 type finished struct {
 	keys, copied int64
-	skipped      int64 // keys of the dump that origins own
+	skipped      int64 // keys in the dump that origins own
 	paused       time.Duration
-	users        []string // of the source, which this server lacks
+	users        []string // users that exist on the source but not here
 }
 
 func (f finished) write(to *resp.Reply) {
@@ -45,8 +45,8 @@ func (f finished) write(to *resp.Reply) {
 	}
 }
 
-// finish ends the import when this server has every write of the source, which accepts no further ones from then on. After an
-// error the import and the writes at the source continue.
+// finish ends the import once this server has all of the source's writes, and leaves the source rejecting writes. If it
+// fails, the import continues and the source keeps accepting writes.
 func (m *importing) finish(most time.Duration, force bool) (done finished, err error) {
 	m.mu.Lock()
 	state := m.state
@@ -69,22 +69,22 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	return done, nil
 }
 
-// finishing is one attempt of FINISH. It does all that can fail before the source refuses writes, because Redis sends
-// that refusal even during a pause:
+// finishing is one attempt at FINISH. It does as much as possible before making the source reject writes, because Redis
+// sends that rejection even during a pause. The phases are:
 //
-//	the source accepts writes    catch up, and copy the keys that are aside
-//	the writes wait              do both for the last writes, and compare the keys
-//	the source refuses writes    check that none has slipped in, and save the keys
+//	the source accepts writes    catch up, and copy the keys that were set aside
+//	writes are paused            do both again for the last writes, and compare the keys
+//	the source rejects writes    check that none slipped in, and save the keys
 type finishing struct {
 	m      *importing
 	source *sourceConn
 	force  bool
-	pause  time.Duration // the longest that the operator allows
+	pause  time.Duration // the longest pause that the operator allows
 	before writeSettings
 	done   finished
 }
 
-// attempt makes one attempt, in which writes wait for some time at most.
+// attempt tries once to finish, pausing the source's writes for at most maxPause.
 func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
 	if err := m.trySave(); err != nil {
 		return finished{}, err
@@ -107,8 +107,8 @@ func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
 	return f.done, nil
 }
 
-// trySave saves the keys once in advance. The last save takes too long for the pause, so if only that one found a full
-// or read-only disk, the source would have refused writes in vain.
+// trySave saves the keys once in advance, to detect a full or read-only disk early. The final save is too slow to run
+// during the pause, so if it were the first to fail, the source would have rejected writes for nothing.
 func (m *importing) trySave() error {
 	if m.canSave {
 		return nil
@@ -125,7 +125,8 @@ func (m *importing) save() error {
 	return nil
 }
 
-// prepare does what it can while the source accepts writes, so that the pause is short, and not in vain.
+// prepare does as much as it can while the source is still accepting writes, so that the pause is short and likely to
+// succeed.
 func (f *finishing) prepare() (err error) {
 	if f.before, err = f.source.writeSettings(); err != nil {
 		return err
@@ -144,7 +145,7 @@ func (f *finishing) prepare() (err error) {
 	return f.approach()
 }
 
-// approach waits until all has taken effect here that the source has written until now, and the recopier rests.
+// catchUp waits until everything that the source has written so far is applied locally, and the recopier is idle.
 func (f *finishing) approach() error {
 	m := f.m
 	offset, _, err := m.position(f.source)
@@ -154,23 +155,23 @@ func (f *finishing) approach() error {
 	return f.poll(time.Time{}, func() bool { return m.applied() >= offset && !m.recopies.Load() })
 }
 
-// takeOver completes the keys here, and makes the source refuse writes.
+// takeOver brings the local keys fully up to date, and makes the source reject writes.
 func (f *finishing) takeOver(most time.Duration) error {
 	c, began := f.source, time.Now()
-	completed := int64(-1) // the offset at which the keys were complete
+	completed := int64(-1) // the offset at which the local keys were complete
 	millis := strconv.FormatInt(most.Milliseconds(), 10)
 	reply, err := c.Do(began.Add(outbound.ConnectTime), "CLIENT", "PAUSE", millis, "WRITE")
 	if err != nil {
 		return err
 	}
-	// Redis before 6.2 cannot postpone writes alone. It refuses them at once instead.
+	// Redis before 6.2 cannot pause only writes. In that case, skip the pause and make it reject writes right away.
 	if reply.Err() == "" {
 		defer func() {
-			_, _ = c.Ask("CLIENT", "UNPAUSE") // otherwise the pause ends by itself
+			_, _ = c.Ask("CLIENT", "UNPAUSE") // if this fails, the pause times out
 			f.done.paused = time.Since(began)
 		}()
 		completed, err = f.complete(completed, began.Add(most))
-		if time.Since(began) > most { // writes have run again, so the comparison proves nothing
+		if time.Since(began) > most { // writes have resumed, so the comparison proves nothing
 			return errLate
 		}
 		if err != nil {
@@ -179,7 +180,7 @@ func (f *finishing) takeOver(most time.Duration) error {
 	}
 	err = c.refuseWrites(f.before)
 	if err == nil {
-		// A write may have slipped in, if the pause has just ended. There can be none from now on.
+		// A write may have slipped in if the pause just ended. No more are possible now.
 		_, err = f.complete(completed, time.Now().Add(most))
 	}
 	if err != nil {
@@ -188,8 +189,8 @@ func (f *finishing) takeOver(most time.Duration) error {
 	return nil
 }
 
-// complete makes the keys here equal to those of a source that runs no writes, and returns its offset. There is nothing
-// to do if that is still the offset of an earlier call.
+// complete makes the local keys match a source that is not running any writes, and returns the source's offset. It does
+// nothing if that offset still equals earlier, the result of a previous call.
 func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err error) {
 	m := f.m
 	offset, keys, err := m.position(f.source)
@@ -215,7 +216,8 @@ func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err 
 	return offset, m.missing(keys)
 }
 
-// copyAside lets the recopier copy the keys whose commands could not run here, and waits for it as poll does.
+// copyAside asks the recopier to copy the keys whose commands could not run locally, and waits for it. until is passed
+// to poll.
 func (f *finishing) copyAside(until time.Time) error {
 	m, request := f.m, &copyRequest{force: f.force}
 	m.copyRequest.Store(request)
@@ -228,7 +230,7 @@ func (f *finishing) copyAside(until time.Time) error {
 	return request.err
 }
 
-// end saves the complete keys, and ends the import.
+// end saves the imported keys and ends the import.
 func (f *finishing) end() error {
 	m := f.m
 	if f.force || m.target.SkipUnknown || m.target.Origins.OwnsAny() {
@@ -249,8 +251,8 @@ func (f *finishing) end() error {
 	return nil
 }
 
-// poll waits until done returns true. until is the latest time; if it is zero, poll waits for as long as the import
-// makes progress. It cannot use await, because the recopier does.
+// poll waits until done returns true. until is the deadline. If it is zero, poll waits as long as the import makes
+// progress. It cannot use await, which allows only one waiter and is used by the recopier.
 func (f *finishing) poll(until time.Time, done func() bool) error {
 	const period = 500 * time.Microsecond
 	type progress struct {
@@ -258,7 +260,7 @@ func (f *finishing) poll(until time.Time, done func() bool) error {
 		aside   int
 	}
 	m := f.m
-	patience := max(CatchUpTime, f.pause) // the copy of one large key shows no progress until it ends
+	patience := max(CatchUpTime, f.pause) // copying a large key shows no progress until it ends
 	last, moved := progress{}, time.Now()
 	for !done() {
 		m.mu.Lock()
@@ -277,7 +279,7 @@ func (f *finishing) poll(until time.Time, done func() bool) error {
 	return nil
 }
 
-// position returns the present offset of the source's stream, and the number of its keys.
+// position returns the source's current replication offset and its key counts.
 func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, err error) {
 	info, err := c.Ask("INFO")
 	if err != nil {
@@ -296,7 +298,8 @@ func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, 
 	return offset, keys, err
 }
 
-// isOtherFeed reports whether the facts of INFO are from a Duva whose offsets are not those of the import.
+// isOtherFeed reports whether the INFO fields come from a Duva node whose replication offsets differ in meaning from
+// the import's, because its feed has another ID.
 func (m *importing) isOtherFeed(facts map[string]string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -304,7 +307,7 @@ func (m *importing) isOtherFeed(facts map[string]string) bool {
 	return isDuva && id != m.id
 }
 
-// setting returns a setting of the source.
+// setting reads one of the source's settings with CONFIG GET.
 func (c *sourceConn) setting(name string) (string, error) {
 	v, err := c.Ask("CONFIG", "GET", name)
 	if err == nil && len(v.List) != 2 {

@@ -1,20 +1,27 @@
-// Package importio brings keys into a server: from a running Redis (IMPORT), from a backup, and from the files that a Redis has left in the
-// directory. It has the connections and files; package importer decides what happens to the commands.
+// Package importio loads keys into a server from a running Redis (IMPORT), from a backup, or from files that Redis left
+// in the data directory. It handles the connections and files, while package importer decides what to do with each
+// command.
 //
-// An import follows its source as a replica does. Its commands go through lanes: connections to the leaders of the shards.
+// An import follows its source like a replica. It sends commands through lanes, which are pipelined connections to the
+// shard leaders.
 //
 // # Ways to load a file
 //
-// Append-only files and the backup of restore-from first become the server's RDB file. A file then takes one of two
-// paths. The loader of package node needs no connection, and keeps the values that origins have yet to receive:
+// Append-only files and the restore-from backup are first turned into the server's RDB file. A file is then loaded in
+// one of two ways. The first is the loader in package node, which needs no connection, and preserves values that have
+// yet to be written to origins:
 //
-//   - A standalone server puts the keys straight into its shards.
-//   - In a takeover, the first node of a cluster writes them to its logs, because replicas follow. All must fit there.
+//   - A standalone server puts the keys directly into its shards.
+//   - In a takeover, the first node of a cluster writes the keys to its logs, so that replicas receive them. All keys
+//     must fit on that node.
 //
-// The lanes reach all nodes. They share importing.create, and importing.repeat for the keys that a failover costs:
+// The second way is through the lanes, which reach all nodes. Both of its users share importing.create, and
+// importing.repeat for keys that fail because of a failover:
 //
-//   - Server.Fill starts a cluster from restore-from or a large file. Clients wait, so it overwrites, and never undoes.
-//   - Server.Restore serves /api/restore beside clients. So it checks rights, room and existing keys before it writes.
+//   - Server.Fill initializes a cluster from restore-from or a large file. Clients are waiting, so it overwrites keys
+//     and never rolls back.
+//   - Server.Restore serves /api/restore while clients are active, so it checks permissions, memory and existing keys
+//     before it writes.
 package importio
 
 import (
@@ -36,72 +43,72 @@ import (
 	"duva/resp"
 )
 
-// Server runs the imports and restores of a node, one at a time.
+// Server runs a node's imports and restores, one at a time.
 type Server struct {
 	Node    *node.Node
 	Log     *slog.Logger
-	Running context.Context // its end ends an import
-	Group   *sync.WaitGroup // counts the goroutines
+	Running context.Context // canceling it ends any import
+	Group   *sync.WaitGroup // tracks the goroutines
 
-	// Dial connects to the leader of a shard, which serves the connection like that of a client with all rights.
+	// Dial connects to a shard's leader, which treats the connection as a client with all permissions.
 	Dial func(ctx context.Context, shard int) (net.Conn, error)
 
-	last atomic.Pointer[importing] // nil: there was none
+	last atomic.Pointer[importing] // the most recent import, or nil
 }
 
-// importing is one import of the keys of a Redis server: see package importer. Its goroutines are:
+// importing is the state of one import from a Redis server (see package importer). Its goroutines are:
 //
-//	run     receives the dump, loads it, and applies the stream
-//	follow  moves the stream from the source into a spool, and connects again if the connection is lost
-//	ack     tells the source once a second how far the import has come
+//	run     receives the dump, loads it, and applies the replication stream
+//	follow  copies the stream from the source into a spool, and reconnects if necessary
+//	ack     reports the import's progress to the source once a second
 //
-// Beside them each lane has two. All end when running ends.
+// Each lane has two more. All of them exit when the running context is canceled.
 type importing struct {
-	knowsBloom bool // see adoptBloomDefaults; it belongs to apply
+	knowsBloom bool // see adoptBloomDefaults; used only by apply
 
 	srv     *Server
 	source  importer.Source
 	server  *outbound.RedisServer
 	target  importer.Target
-	rights  node.Rights // of the user who has begun the import
-	skips   *skipping   // nil: this is no restore with Skip
+	rights  node.Rights // permissions of the user who started the import
+	skips   *skipping   // nil unless this is a restore with Skip
 	running context.Context
 	cancel  context.CancelFunc
 	lanes   []*lane
-	stripes int // lanes of each shard that are in use
+	stripes int // number of lanes in use per shard
 	stream  *Spool
-	first   int64         // offset of the dump; it does not change once the lanes have a command
-	moved   chan struct{} // handled has grown, or a lane has received replies: see await
-	asked   chan struct{} // the source asks for an acknowledgement
+	first   int64         // the dump's replication offset; constant once the lanes have a command
+	moved   chan struct{} // signaled when handled grows or a lane receives replies; see await
+	asked   chan struct{} // signaled when the source requests an acknowledgement
 
 	sourceMemory int64 // the source's used_memory when the import began
 	valkey9      bool  // the source is Valkey 9 or later
 
-	read     atomic.Int64          // position of the present pass over the dump
-	only     map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
-	recopies atomic.Bool           // the recopier has further batches
+	read     atomic.Int64          // position of the current pass over the dump
+	only     map[importer.Key]bool // keys to write in a retry pass of a restore; nil means all
+	recopies atomic.Bool           // the recopier has more batches to copy
 
-	copyRequest atomic.Pointer[copyRequest] // that the recopier has yet to take
-	canSave     bool                        // see trySave; it belongs to FINISH
+	copyRequest atomic.Pointer[copyRequest] // a request that the recopier has not picked up yet
+	canSave     bool                        // see trySave; used only by FINISH
 
 	mu       sync.Mutex
 	state    importState
-	fault    error // why the import has failed, or the connection is interrupted
+	fault    error // why the import failed or the connection is down
 	plan     *importer.Plan
-	link     *sourceConn // carries the acknowledgements; nil: the connection is lost
-	id       string      // of the source's history
-	received int64       // offset in that history up to which the stream was received
-	handled  int64       // offset up to which the lanes have the commands
-	size     int64       // bytes of the dump
-	got      int64       // bytes of the dump that have arrived
-	keys     int64       // keys of the dump
-	skipped  int64       // those of them that origins own
+	link     *sourceConn // connection for acknowledgements; nil while disconnected
+	id       string      // the source's replication ID
+	received int64       // offset up to which the stream has been received
+	handled  int64       // offset up to which commands have been passed to the lanes
+	size     int64       // size of the dump in bytes
+	got      int64       // bytes of the dump received so far
+	keys     int64       // number of keys in the dump
+	skipped  int64       // number of keys in the dump that origins own
 	obstacle error       // why the dump must not be loaded
-	early    int64       // offset up to which copies may have the effects of the stream; it belongs to run
-	changes  bool        // load has begun to write keys; only its goroutine uses this
-	before   targetStats // before the import
-	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
-	result   finished    // of FINISH
+	early    int64       // copied keys may already reflect the stream up to this offset; used only by run
+	changes  bool        // load has started writing keys; used only by its goroutine
+	before   targetStats // statistics from before the import
+	flushes  int64       // number of FLUSHALL and FLUSHDB commands passed to the lanes
+	result   finished    // the result of FINISH
 
 	sizeEstimated bool // size is an estimate, because a diskless dump is still arriving; mu guards it too
 }
@@ -121,7 +128,7 @@ const (
 	importStopped  importState = "stopped"
 )
 
-// As returns the function that runs the IMPORT commands of a user: see node.Node.SetImportAs.
+// As returns a function that runs IMPORT commands with a user's permissions. See node.Node.SetImportAs.
 func (s *Server) As(rights node.Rights) node.Import {
 	return func(args [][]byte, reply func(write func(*resp.Reply))) {
 		r, err := importer.Parse(args)
@@ -133,7 +140,7 @@ func (s *Server) As(rights node.Rights) node.Import {
 	}
 }
 
-// runImport returns the reply to an IMPORT command.
+// runImport runs an IMPORT command, and returns a function that writes its reply.
 func (s *Server) runImport(r importer.Request, rights node.Rights) (write func(*resp.Reply)) {
 	var err error
 	m := s.last.Load()
@@ -165,7 +172,7 @@ func (s *Server) runImport(r importer.Request, rights node.Rights) (write func(*
 	}
 }
 
-// beginImport starts an import. It returns when the source has agreed to send its keys.
+// beginImport starts an import. It returns once the source has agreed to send its keys.
 func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 	server, err := s.importServer(source)
 	if err != nil {
@@ -186,7 +193,7 @@ func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 	return nil
 }
 
-// newImport makes the next import of the server, unless another one is under way.
+// newImport creates the server's next import. It fails if another one is in progress.
 func (s *Server) newImport(source importer.Source, server *outbound.RedisServer, state importState) (*importing, error) {
 	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(),
@@ -200,11 +207,12 @@ func (s *Server) newImport(source importer.Source, server *outbound.RedisServer,
 		m.cancel()
 		return nil, errors.New("another import is under way: see IMPORT STATUS")
 	}
-	m.enter(state) // only now may INFO show it
+	m.enter(state) // only now may INFO show the new state
 	return m, nil
 }
 
-// importServer returns the client's side of a source. With TLS it uses the certificates of this server, as a replica would.
+// importServer returns the settings for connecting to source. With TLS, it uses this server's certificates, as a
+// replica would.
 func (s *Server) importServer(source importer.Source) (*outbound.RedisServer, error) {
 	u := url.URL{Scheme: "redis", Host: net.JoinHostPort(source.Host, source.Port)}
 	if source.Password != "" {
@@ -227,11 +235,11 @@ func (s *Server) importServer(source importer.Source) (*outbound.RedisServer, er
 	return server, nil
 }
 
-// leastSpooled is the number of bytes of the stream that may always wait. If more wait, and take half of the free
-// space, the import fails.
+// minSpoolBytes is how much of the stream may always be spooled. Beyond that, the import fails once the spool takes up
+// half of the available disk space.
 const leastSpooled = 16 << 30
 
-// begin checks the source, opens the lanes, and asks for the dump.
+// begin checks the source, opens the lanes, and requests the dump.
 func (m *importing) begin() (*sourceConn, error) {
 	c, err := m.dial()
 	if err != nil {
@@ -251,11 +259,11 @@ func (m *importing) begin() (*sourceConn, error) {
 	m.stream = NewSpool(m.srv.Node.Config().Dir, func(waiting int64) bool {
 		return waiting <= leastSpooled || waiting < m.srv.Node.DiskFree()
 	})
-	if err := m.stream.grow(); err != nil { // IMPORT FROM itself reports a directory that is not writable
+	if err := m.stream.grow(); err != nil { // so that IMPORT FROM itself reports an unwritable directory
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.Close)
-	before, unknown := m.askTargetStats() // all evictions of a server that is missing count
+	before, unknown := m.askTargetStats() // if a server does not answer, all of its evictions count later
 	facts := importer.Facts(string(info.Text))
 	m.noteSource(facts)
 	switch {
@@ -283,7 +291,7 @@ func (m *importing) noteSource(facts map[string]string) {
 	m.valkey9 = version >= 9
 }
 
-// run imports the dump and then the stream.
+// run imports the dump and then applies the stream.
 func (m *importing) run(c *sourceConn) {
 	dump, size, c, err := m.receive(c)
 	if err != nil {
@@ -300,10 +308,10 @@ func (m *importing) run(c *sourceConn) {
 	m.fail(err)
 }
 
-// fail ends the import with an error, unless it has ended already.
+// fail ends the import with an error, unless it has already ended.
 func (m *importing) fail(err error) { m.end(importFailed, err) }
 
-// end ends the import in a state. It returns false if the import has ended already.
+// end puts the import in a final state. It returns false if the import has already ended.
 func (m *importing) end(state importState, err error) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -334,7 +342,7 @@ func (m *importing) ended() bool {
 	return m.over()
 }
 
-// enter begins the next state of an import that has not ended.
+// enter moves the import to state, unless it has ended.
 func (m *importing) enter(state importState) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -343,7 +351,7 @@ func (m *importing) enter(state importState) {
 	}
 }
 
-// enterLocked sets the state, and shows it in INFO.
+// enterLocked sets the state and publishes it in INFO.
 func (m *importing) enterLocked(state importState) {
 	m.state = state
 	m.srv.Node.ReportImport(string(state))

@@ -15,15 +15,17 @@ import (
 	"duva/resp"
 )
 
-// searchModule is the name under which importer.Check reports the indexes in a dump of Redis. Their form changes with each version, so an
-// import asks the source for the definitions instead. They may be later than the dump, which does no harm: each FT.CREATE of the stream
-// replaces an index with its name, and an FT.DROPINDEX may find none.
+// searchModule is the name under which importer.Check reports the search indexes in a Redis dump. Their format changes
+// with every version, so an import asks the source for the definitions instead. It is harmless if those are newer than
+// the dump, because each FT.CREATE in the stream replaces any index of the same name, and FT.DROPINDEX is allowed to
+// find nothing.
 const searchModule = "module ft_index0"
 
-// mostIndexes limits the definitions that a source may list. This server holds fewer.
+// maxIndexes limits how many indexes a source may list. This server's own limit is lower.
 const mostIndexes = 10_000
 
-// sourceIndexes returns an FT.CREATE for each index of the source, and names the parts that this server lacks.
+// sourceIndexes returns an FT.CREATE command for each index on the source. lost lists the features of those indexes
+// that cannot be imported.
 func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, lost []string, err error) {
 	data, err := searchData(dump)
 	if err != nil {
@@ -45,7 +47,7 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 		info, err := c.Ask("FT.INFO", name)
 		if err != nil {
 			if now, unknown := listIndexes(c.RedisConn); unknown == nil && !slices.Contains(now, name) {
-				continue // a client has just dropped it
+				continue // a client just dropped the index
 			}
 			return nil, nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
 		}
@@ -58,7 +60,8 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 	return creates, lost, nil
 }
 
-// searchData returns the fields of searchModule in a dump. A Reader skips them, so a second one gets them as the value of a key.
+// searchData returns the fields of searchModule in a dump. An rdb.Reader skips them, so searchData presents them to a
+// second reader as if they were a key's value.
 func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
 	options := rdb.Options{Containers: true, Losses: true, Modules: func(string) bool { return true }}
 	for in := rdb.NewReader(rewound(dump), options); ; {
@@ -67,7 +70,7 @@ func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
 			return nil, err
 		}
 		if e.Kind == rdb.KindModule && "module "+string(e.Key) == searchModule {
-			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // the key is empty
+			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // with an empty key
 			value := io.NewSectionReader(dump, e.Offset+1, dump.Size())
 			if e, err = rdb.NewReader(io.MultiReader(head, value), options).Next(); err != nil {
 				return nil, err
@@ -77,12 +80,16 @@ func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
 	}
 }
 
-// unknownIndex matches the errors that the versions of Redis have for a name that is neither an index nor an alias.
+// unknownIndex matches the errors that different Redis versions return for a name that is neither an index nor an
+// alias.
 var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not found`)
 
-// extras returns the aliases of some indexes, and names their synonyms and lifetimes, which this server lacks. FT.INFO shows none of them.
-// It needs only what the data of all versions have in common: names end with a zero, the flags of an index follow its name, and each alias
-// is among the names. The source knows which names are aliases. Source: RediSearch src/spec.h, IndexFlags, and IndexSpec_RdbSave.
+// extras finds what FT.INFO does not show. It returns the aliases of the indexes, and lists their synonyms and
+// TEMPORARY options in lost, because this server does not support those.
+//
+// It relies only on what the module data of all versions have in common: names end with a zero byte, an index's flags
+// follow its name, and every alias appears among the names. To find out which names are aliases, it asks the source.
+// See IndexFlags in RediSearch's src/spec.h, and IndexSpec_RdbSave.
 func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
 	aliases = map[string][]string{}
 	const hasSynonyms, isTemporary = 0x100, 0x200
@@ -121,8 +128,8 @@ func listIndexes(c *outbound.RedisConn) (names []string, err error) {
 	return names, err
 }
 
-// definition returns the FT.CREATE for the reply of Redis to FT.INFO, in RESP2. It passes on options that this server may lack, because
-// a refusal is better than an index that finds other keys.
+// definition converts Redis's RESP2 reply to FT.INFO into an FT.CREATE command. It keeps options that this server may
+// not support, because an error is better than an index that matches different keys.
 func definition(name string, info resp.Value) [][]byte {
 	rule := fact(info, "index_definition")
 	words := append([]string{"FT.CREATE", name, "ON", string(fact(rule, "key_type").Text)}, counted("PREFIX", fact(rule, "prefixes"))...)
@@ -142,11 +149,12 @@ func definition(name string, info resp.Value) [][]byte {
 	return sliceutil.Bytes(words...)
 }
 
-// fieldDefinition returns the words for one of the attributes of FT.INFO. That has names with values, and then flags.
+// fieldDefinition returns the FT.CREATE arguments for one attribute in FT.INFO, which consists of name-value pairs
+// followed by flags.
 func fieldDefinition(field resp.Value) []string {
 	value := func(name string) string { return wordOf(fact(field, name)) }
 	words := []string{value("identifier"), "AS", value("attribute"), value("type")}
-	if value("type") == "VECTOR" { // the other figures tune a graph, which this server does not have
+	if value("type") == "VECTOR" { // the other parameters tune a graph index, which this server does not use
 		return append(words, value("algorithm"), "6", "TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
 	}
 	for rest := field.List[min(6, len(field.List)):]; len(rest) > 0; rest = rest[1:] {
@@ -160,7 +168,7 @@ func fieldDefinition(field resp.Value) []string {
 	return words
 }
 
-// fact returns the value behind a name in a list of names and values. Without the name it is zero.
+// fact looks up name in a list of alternating names and values. It returns the zero Value if name is missing.
 func fact(list resp.Value, name string) resp.Value {
 	for pair := range slices.Chunk(list.List, 2) {
 		if len(pair) == 2 && string(pair[0].Text) == name {
@@ -177,7 +185,7 @@ func wordOf(v resp.Value) string {
 	return string(v.Text)
 }
 
-// counted returns an option with the length and the elements of a list, or nothing if there is no list.
+// counted returns option followed by the list's length and elements, or nil if list is not an array.
 func counted(option string, list resp.Value) (words []string) {
 	if list.Kind == resp.KindArray && !list.Null {
 		words = []string{option, strconv.Itoa(len(list.List))}
@@ -188,14 +196,14 @@ func counted(option string, list resp.Value) (words []string) {
 	return words
 }
 
-// dumpIndexes returns an FT.CREATE for each index in a dump of Duva, which importer.Check has accepted.
-// They come before all keys.
+// dumpIndexes returns an FT.CREATE command for each index in a Duva dump that importer.Check has accepted. In such a
+// dump, the indexes precede all keys.
 func dumpIndexes(dump *io.SectionReader) (creates [][][]byte) {
 	for d := smallCommandsOf(dump); ; {
 		_, args, err := d.Next()
 		switch {
 		case err == nil && string(args[0]) == "FT.CREATE":
-			args, _, _ = resp.CutCommand(nil, resp.AppendCommand(nil, args...)) // the Dump reuses their memory
+			args, _, _ = resp.CutCommand(nil, resp.AppendCommand(nil, args...)) // copy, because d reuses the memory
 			creates = append(creates, args)
 		case err != nil || string(args[0]) != "FUNCTION":
 			return creates

@@ -7,16 +7,17 @@ import (
 	"duva/cluster/internal/indexset"
 )
 
-// liveNames maps names of indexes and aliases of this server to the index that a search with the name uses.
+// liveNames maps each index name or alias on this server to the index that it refers to.
 type liveNames map[string]string
 
-// aliasesOf returns the aliases in an FT.CREATE. A wrong one has none, and fails when it runs.
+// aliasesOf returns the aliases in an FT.CREATE command. It returns none for a malformed command, which will fail when
+// it runs.
 func aliasesOf(create [][]byte) []string {
 	aliases, _, _ := indexset.CutAliases(create)
 	return aliases
 }
 
-// askNames returns all indexes of this server, and those of its aliases whose names occur in some FT.CREATE commands.
+// askNames returns all of this server's indexes, plus any of its aliases whose names appear in creates.
 func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
 	c, err := m.dialLeader(0)
 	if err != nil {
@@ -46,9 +47,10 @@ func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
 	return live, nil
 }
 
-// checkIndexes returns an error if some FT.CREATE commands need a name that is in use here, and must not be replaced.
+// checkIndexes returns an error if one of the FT.CREATE commands needs a name that is in use here and must not be
+// replaced.
 func (m *importing) checkIndexes(creates [][][]byte) error {
-	if len(creates) == 0 || m.changes { // a further attempt would find the names of the first one
+	if len(creates) == 0 || m.changes { // a retry would find the names that the first attempt created
 		return nil
 	}
 	live, err := m.askNames(creates)
@@ -62,8 +64,8 @@ func (m *importing) checkIndexes(creates [][][]byte) error {
 	return live.conflict(creates, m.source.Replace)
 }
 
-// conflict returns an error for the first name that is in use. With replace, an index replaces an index and an alias
-// an alias. An index would only hide an alias with its name.
+// checkConflicts returns an error for the first name that is already in use. With replace, an index may replace an
+// index, and an alias may replace an alias. An index cannot replace an alias, because it would only hide it.
 func (live liveNames) conflict(creates [][][]byte, replace bool) error {
 	stays := func(index string) bool {
 		replaces := func(create [][]byte) bool { return replace && string(create[1]) == index }
@@ -90,14 +92,15 @@ func (live liveNames) conflict(creates [][][]byte, replace bool) error {
 	return nil
 }
 
-// spare returns an FT.CREATE without the aliases that are in use, or nil if the name of the index is.
+// spare removes the aliases that are already in use from an FT.CREATE command. It returns nil if the index name itself
+// is in use.
 func (live liveNames) spare(create [][]byte) [][]byte {
 	if live[string(create[1])] != "" {
 		return nil
 	}
 	aliases, plain, err := indexset.CutAliases(create)
 	if err != nil {
-		return create // the server refuses it
+		return create // the server will reject it
 	}
 	return indexset.Aliased(plain, slices.DeleteFunc(aliases, func(alias string) bool { return live[alias] != "" }))
 }

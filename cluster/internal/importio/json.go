@@ -8,14 +8,15 @@ import (
 	"duva/cluster/origin"
 )
 
-// A source may write JSON documents in a form that this release does not know. Then an import reads them from the source as text.
+// A source may store JSON documents in a format that this release cannot decode. The import then fetches them from the
+// source as text.
 
-// earlyCopies reads the documents of a dump from the source while the dump is being loaded. Their values may be later than the dump: see
-// importer.Plan.CopiedEarly.
+// earlyCopies fetches a dump's JSON documents from the source while the dump is being loaded. The values may be newer
+// than the dump; see importer.Plan.CopiedEarly.
 type earlyCopies struct {
 	m       *importing
 	source  *sourceConn    // nil before the first document
-	waiting []importer.Key // copiedAtOnce at most
+	waiting []importer.Key // at most copyBatchSize keys
 }
 
 func (e *earlyCopies) add(key importer.Key) error {
@@ -25,7 +26,7 @@ func (e *earlyCopies) add(key importer.Key) error {
 	return e.flush()
 }
 
-// flush copies the documents that wait.
+// flush copies the queued documents.
 func (e *earlyCopies) flush() (err error) {
 	if e.source == nil {
 		if e.source, err = e.m.dial(); err != nil {
@@ -42,7 +43,8 @@ func (e *earlyCopies) flush() (err error) {
 	return err
 }
 
-// finish copies the last documents. It returns the offset of the stream from which on no copy has the effect of a command yet.
+// finish copies the remaining documents. It returns the stream offset after which no command is already reflected in a
+// copy.
 func (e *earlyCopies) finish() (offset int64, err error) {
 	if e.source == nil && len(e.waiting) == 0 {
 		return 0, nil
@@ -60,14 +62,14 @@ func (e *earlyCopies) close() {
 	}
 }
 
-// The commands that read a key of the source.
+// The commands that read a key from the source.
 const (
 	readDump = "DUMP"
 	readText = "JSON.GET"
 )
 
-// asDump turns the result of readText into that of readDump. A key that has got another type counts as missing, because the command for
-// that is in the stream. Versions differ in the error for it.
+// asDump converts the result of readText to the form that readDump returns. A key whose type has changed is treated as
+// missing, because the command that changed it is in the stream. The error for that case varies between Redis versions.
 func asDump(found origin.Found, fault error) (origin.Found, error) {
 	if r, ok := errors.AsType[origin.Refused](fault); ok && (strings.HasPrefix(r.Reason, "WRONGTYPE") || r.Reason == "Existing key has wrong Redis type") {
 		return origin.Found{}, nil

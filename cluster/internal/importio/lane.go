@@ -13,56 +13,57 @@ import (
 )
 
 const (
-	laneBytes = 64 << 10 // bytes of commands that may wait in a lane before the import waits
-	laneJobs  = 256      // commands, likewise; each is also the limit for commands without a reply
+	laneBytes = 64 << 10 // bytes of commands that a lane queues before put blocks
+	laneJobs  = 256      // the same limit in commands; both also limit what is in flight
 	laneAgain = 100 * time.Millisecond
 
-	// wideLane multiplies these limits for the pieces of a large key, which cannot use several stripes. A round of them
-	// then about fills a log entry. Only one such key is on its way at a time.
+	// wideLane multiplies these limits for the pieces of a large key, which cannot be spread over several stripes. A
+	// round of pieces then roughly fills a log entry. Only one such key is in flight at a time.
 	wideLane = 16
 )
 
-// lane carries commands in pipelines to the server that runs them: the leader of a shard, or this server if it stands alone. If
-// another node takes the lead, the lane connects to that one and sends the commands again that were refused.
+// lane is a pipelined connection to the server that runs the commands: a shard's leader, or this server if it is
+// standalone. If the leader changes, the lane connects to the new one and resends the rejected commands.
 //
-// A connection can end while commands have no reply yet. It is unknown then whether they took effect, so FINISH copies their keys.
+// If a connection ends while commands are in flight, it is unknown whether they took effect, so FINISH copies their
+// keys.
 type lane struct {
 	m     *importing
 	shard int
 
 	mu    sync.Mutex
-	moved sync.Cond // any of the following fields has changed
-	next  []laneJob // commands that are not sent yet
-	out   []byte    // their bytes
-	db    int       // that they have selected; -1: none
-	sent  []laneJob // commands without a reply, the oldest first
-	again []laneJob // older ones that were refused, because the server does not lead the shard
+	moved sync.Cond // signaled when any of the following fields changes
+	next  []laneJob // commands not yet sent
+	out   []byte    // the encoded commands in next
+	db    int       // database that next leaves selected, or -1 for none
+	sent  []laneJob // commands in flight, oldest first
+	again []laneJob // older commands that the server rejected because it does not lead the shard
 	lost  bool      // the connection has ended
 	ended bool      // the import has ended
 
-	sentBytes int // of sent
-	lastBytes int // of the last write; the next one probably needs as many
+	sentBytes int // total size of the commands in sent
+	lastBytes int // size of the last write, used to size the next buffer
 
-	wide bool // of the last job
+	wide bool // the most recent job was wide
 
-	children []*lane // that have taken over: see lanesplit.go
+	children []*lane // lanes that took over after a split; see lanesplit.go
 }
 
-// laneJob is a command on its way.
+// laneJob is a command that is queued or in flight in a lane.
 type laneJob struct {
 	db      int
-	offset  int64  // the stream is applied up to here while the command runs
-	queued  int64  // when it entered the lane, as a Unix time in milliseconds
-	checks  bool   // it must find nothing: see checkAbsent
-	selects bool   // it is a SELECT for the following jobs
-	slot    int    // of its keys, once it has been refused
-	command []byte // in the form of resp.AppendCommand
+	offset  int64  // the stream counts as applied up to here while this command is pending
+	queued  int64  // when the job entered the lane, in Unix milliseconds
+	checks  bool   // the command checks that a key does not exist; see checkAbsent
+	selects bool   // the command is a SELECT for the following jobs
+	slot    int    // slot of the command's keys; set only after a MOVED reply
+	command []byte // encoded by resp.AppendCommand
 
-	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
+	standsFor []byte // if set, the reply is reported as this command's result; see putParts
 
 	wide   bool                             // see wideLane
-	result func(number int64, fault string) // handles the reply under importing.mu, unless it is nil
-	number int64                            // in the reply
+	result func(number int64, fault string) // if not nil, handles the reply under importing.mu
+	number int64                            // the integer in the reply
 }
 
 // dialLeader connects to the leader of a shard.
@@ -75,7 +76,7 @@ func (m *importing) dialLeader(shard int) (*outbound.RedisConn, error) {
 	return &outbound.RedisConn{Conn: outbound.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}, nil
 }
 
-// newLane returns the lane for a shard.
+// newLane returns a new lane for a shard.
 func (m *importing) newLane(shard int) *lane {
 	l := &lane{m: m, shard: shard, db: -1}
 	l.moved.L = &l.mu
@@ -94,7 +95,7 @@ func (l *lane) change(f func()) {
 	l.moved.Broadcast()
 }
 
-// put adds a command for a job without one. It waits while too many wait.
+// put queues job with args as its command. It blocks while the queue is full.
 func (l *lane) put(job laneJob, args [][]byte) error {
 	if parts := l.m.srv.Node.InParts(args); parts != nil && job.standsFor == nil {
 		return l.putParts(job, args, parts)
@@ -108,7 +109,8 @@ func (l *lane) put(job laneJob, args [][]byte) error {
 	}
 }
 
-// offer is put for a command of any length. If the lane has handed over, it returns the child to ask instead.
+// offer implements put without splitting long commands. If the lane has handed over to its children, offer queues
+// nothing and returns the child to use instead.
 func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -129,7 +131,7 @@ func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	return nil, nil
 }
 
-// enqueue adds a command, after a SELECT if it needs one.
+// enqueue adds a command, preceded by a SELECT if necessary.
 func (l *lane) enqueue(job laneJob, args [][]byte) {
 	if job.db != l.db {
 		l.db = job.db
@@ -138,7 +140,7 @@ func (l *lane) enqueue(job laneJob, args [][]byte) {
 	l.add(job, args)
 }
 
-// selection returns the job that selects the database of j, without its command.
+// selection returns a job that selects j's database. The caller fills in its command.
 func (j *laneJob) selection() laneJob {
 	return laneJob{db: j.db, offset: j.offset, queued: j.queued, checks: j.checks, selects: true}
 }
@@ -153,7 +155,7 @@ func (l *lane) add(job laneJob, args [][]byte) {
 	l.next = append(l.next, job)
 }
 
-// run connects the lane, and connects it again until the import ends.
+// run connects the lane, and keeps reconnecting until the import ends or the lane hands over to its children.
 func (l *lane) run() {
 	for !l.handOver() {
 		c, err := l.m.dialLeader(l.shard)
@@ -163,7 +165,7 @@ func (l *lane) run() {
 			}
 			continue
 		}
-		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before the connection can end
+		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before read can see the connection end
 		l.m.srv.Group.Go(func() { l.read(c) })
 		l.write(c)
 		_ = c.Close()
@@ -180,7 +182,7 @@ func (l *lane) run() {
 	}
 }
 
-// selecting returns jobs for a new connection, with a SELECT wherever their database changes.
+// withSelects prepares jobs for a new connection by inserting a SELECT wherever the database changes.
 func selecting(jobs []laneJob) (all []laneJob) {
 	db := 0
 	for _, job := range jobs {
@@ -195,12 +197,13 @@ func selecting(jobs []laneJob) (all []laneJob) {
 	return all
 }
 
-// write sends the commands until the connection ends, or until all have replies after some were refused.
+// write sends commands until the connection ends. If the server rejects a command with MOVED, write stops sending, and
+// returns once all replies have arrived.
 func (l *lane) write(c *outbound.RedisConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var out []byte
-	for _, job := range l.sent { // refused on the last connection
+	for _, job := range l.sent { // resend the jobs that the previous connection rejected
 		out = append(out, job.command...)
 	}
 	l.sentBytes = len(out)
@@ -219,8 +222,8 @@ func (l *lane) write(c *outbound.RedisConn) {
 		default:
 			l.sent = append(l.sent, l.next...)
 			l.sentBytes, l.lastBytes = l.sentBytes+len(l.out), len(l.out)
-			out = l.out   // the jobs keep this memory
-			clear(l.next) // otherwise each old job would keep its buffer
+			out = l.out   // the jobs keep referring to this buffer
+			clear(l.next) // otherwise the old jobs would keep their buffers alive
 			l.next, l.out, l.db = l.next[:0], nil, -1
 			l.moved.Broadcast()
 		}
@@ -233,8 +236,8 @@ func (l *lane) write(c *outbound.RedisConn) {
 	}
 }
 
-// sendable reports whether the next commands should be sent now. While earlier ones lack replies, a few wait for more,
-// which saves system calls. The caller holds l.mu.
+// sendable reports whether the queued commands should be sent now. While earlier commands are in flight, a small batch
+// waits for more, which saves system calls. The caller must hold l.mu.
 func (l *lane) sendable() bool {
 	if len(l.sent) == 0 {
 		return len(l.next) > 0
@@ -243,7 +246,7 @@ func (l *lane) sendable() bool {
 	return many && !l.exceeds(len(l.sent), l.sentBytes)
 }
 
-// exceeds reports whether so many commands or bytes reach a limit of the lane. The caller holds l.mu.
+// exceeds reports whether jobs or bytes reaches the lane's limit. The caller must hold l.mu.
 func (l *lane) exceeds(jobs, bytes int) bool {
 	if l.wide {
 		jobs, bytes = jobs/wideLane, bytes/wideLane
@@ -276,7 +279,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 		if moved {
 			job.slot = l.m.slotOf(job.args())
 		}
-		// No child can run the FLUSHALL of a single shard.
+		// No child shard can run a FLUSHALL meant for a single shard, so it is not retried there.
 		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) {
 			again = append(again, job)
 		} else {
@@ -293,13 +296,13 @@ func (l *lane) read(c *outbound.RedisConn) {
 			l.moved.Broadcast()
 		}
 		l.mu.Unlock()
-		if len(c.In) == 0 { // otherwise another reply follows at once
+		if len(c.In) == 0 { // otherwise another reply is already buffered
 			outbound.Signal(l.m.moved)
 		}
 	}
 }
 
-// oldest returns the offset of the oldest command that has not taken effect.
+// oldest returns the offset of the oldest command that is still pending. ok is false if there is none.
 func (l *lane) oldest() (offset int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -317,14 +320,15 @@ func (l *lane) oldest() (offset int64, ok bool) {
 	return offset, ok
 }
 
-// keptArgument is the length up to which the arguments of a command in parts stay for importing.replied, which needs keys, options
-// and deadlines.
+// keptArgument is the length to which putParts truncates the arguments that it keeps for importing.replied, which needs
+// only keys, options and expiration times.
 const keptArgument = 64
 
-// noEffect stands for a part: if it fails, so does the command that joins the parts.
+// noEffect is the standsFor value for all parts but the last. Their results can be ignored, because if one fails, so
+// does the command that joins them.
 var noEffect = resp.AppendCommandString(nil, "PING")
 
-// putParts is put for a command that is too long.
+// putParts queues a command that is too long as a sequence of shorter ones.
 func (l *lane) putParts(job laneJob, args [][]byte, parts [][][]byte) error {
 	short := append([][]byte{}, args...)
 	for i := 2; i < len(short); i++ {

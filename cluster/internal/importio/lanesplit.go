@@ -6,10 +6,11 @@ import (
 	"duva/resp"
 )
 
-// An import has a lane for each first shard. A lane whose shard has split keeps its connection for as long as that
-// node accepts all commands. Then it hands the rest to lanes for the children, and only passes on later ones.
+// An import has a lane for each of the cluster's initial shards. If a lane's shard splits, the lane keeps its
+// connection as long as that node accepts all commands. After that, it hands its remaining commands to new lanes for
+// the child shards, and routes all later commands to them.
 
-// anySlot stands for the slot of a command that has no keys, or keys in several slots.
+// anySlot is used as the slot of a command that has no keys, or has keys in several slots.
 const anySlot = -1
 
 // slotOf returns the slot of a command's keys.
@@ -34,7 +35,8 @@ func (j *laneJob) args() [][]byte {
 	return args
 }
 
-// handOver passes all commands to new lanes if the shard has split, and reports whether it has. None may be in flight.
+// handOver moves all commands to new child lanes if the shard has split, and reports whether it did. No command may be
+// in flight.
 func (l *lane) handOver() bool {
 	if len(l.m.srv.Node.Heirs(l.shard)) == 1 {
 		return false
@@ -57,7 +59,7 @@ func (l *lane) handOver() bool {
 	return true
 }
 
-// childFor returns the child with the slot of a command, or the first one for anySlot.
+// childFor returns the child that covers the command's slot, or the first child for anySlot.
 func (l *lane) childFor(args [][]byte) *lane {
 	slot, i := l.m.slotOf(args), 0
 	for i < len(l.children)-1 && slot >= l.m.target.EndSlot(l.children[i].shard) {
@@ -66,8 +68,9 @@ func (l *lane) childFor(args [][]byte) *lane {
 	return l.children[i]
 }
 
-// overtake ends the refused jobs that must not run after a later one, and returns the others. One node may refuse
-// some commands and run others, because it has won the lead in between, or leads only one child of the shard.
+// overtake fails the rejected jobs that would be out of order if they were retried after later, and returns the rest. A
+// node may reject some commands and run others, because it became leader in between, or because it leads only one of
+// the shard's children.
 func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
 	if len(refused) == 0 || later.selects || later.checks {
 		return refused
@@ -79,7 +82,7 @@ func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
 	if !slices.ContainsFunc(refused, overtaken) {
 		return refused
 	}
-	var kept []laneJob // other goroutines read refused
+	var kept []laneJob // a new slice, because other goroutines read refused
 	for _, job := range refused {
 		if overtaken(job) {
 			l.m.replied(&job, "another command came first")

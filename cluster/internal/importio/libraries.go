@@ -10,14 +10,15 @@ import (
 
 var libraryExists = regexp.MustCompile(`^ERR Library '(\w+)' already exists$`)
 
-// repeatsLibraryChange reports whether a FUNCTION command has failed only because it has its effect already. Each
-// master of a Redis Cluster has the same libraries, so the import of another one may have loaded or deleted them.
+// repeatsLibraryChange reports whether a FUNCTION command failed only because its change is already in place. All
+// masters of a Redis Cluster have the same libraries, so an import from another master may already have loaded or
+// deleted them.
 func (m *importing) repeatsLibraryChange(job *laneJob, fault string) bool {
 	exists := libraryExists.FindStringSubmatch(fault)
 	if exists == nil {
 		return fault == "ERR Library not found"
 	}
-	c, err := m.dialLeader(0) // this node may not know the library yet
+	c, err := m.dialLeader(0) // ask the leader, because this node may not have the library yet
 	if err != nil {
 		return false
 	}

@@ -9,10 +9,10 @@ import (
 	"duva/persist/rdb"
 )
 
-// mostListed is the number of losses that a check of a directory names. It counts the others.
+// maxListed is the number of losses that a directory check lists individually. The rest are only counted.
 const mostListed = 1000
 
-// lossList collects the losses that a check of a directory finds.
+// lossList collects the losses that a directory check finds.
 type lossList struct {
 	listed []string
 	others int
@@ -41,7 +41,7 @@ func logLosses(log *slog.Logger) func(*rdb.Loss) {
 	return func(loss *rdb.Loss) { log.Warn("skipped a value that cannot be copied", "loss", loss.String()) }
 }
 
-// lose notes a value that the import cannot copy, or returns the error that ends it.
+// noteLoss records a value that the import cannot copy, or returns an error that ends the import.
 func (m *importing) lose(loss *rdb.Loss) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -51,7 +51,7 @@ func (m *importing) lose(loss *rdb.Loss) error {
 	return m.plan.Losses.Add(loss)
 }
 
-// leaveOut skips a key whose present value at the source has an unknown type, and deletes its earlier value.
+// leaveOut skips a key whose current value on the source has an unknown type, and deletes any older local value.
 func (m *importing) leaveOut(key importer.Key) error {
 	if err := m.lose(importer.UnknownValue(key)); err != nil {
 		return err

@@ -2,8 +2,8 @@ package importio
 
 import "io"
 
-// watchedDump is the file of a dump. It shows the progress of each pass in IMPORT STATUS, and ends the pass with the
-// import.
+// watchedDump wraps a dump file. It reports the progress of each pass to IMPORT STATUS, and fails reads once the import
+// has ended.
 type watchedDump struct {
 	m    *importing
 	file io.ReaderAt
@@ -19,7 +19,7 @@ func (d watchedDump) ReadAt(b []byte, offset int64) (int, error) {
 	return n, err
 }
 
-// watch returns a watchedDump for a file that has arrived.
+// watch wraps a completely received file in a watchedDump.
 func (m *importing) watch(file io.ReaderAt, size int64) *io.SectionReader {
 	m.mu.Lock()
 	defer m.mu.Unlock()

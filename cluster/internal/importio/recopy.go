@@ -8,16 +8,17 @@ import (
 	"duva/cluster/importer"
 )
 
-// recopier copies the keys that are aside, in order with the stream: see importer.Plan.NextCopies. It belongs to apply.
+// recopier copies the keys that were set aside, in order with the stream (see importer.Plan.NextCopies). It is used
+// only by apply.
 type recopier struct {
 	m      *importing
-	source *sourceConn // nil between two passes
-	failed time.Time   // of the last batch; zero: it has succeeded
+	source *sourceConn // nil between passes
+	failed time.Time   // when the last batch failed, or zero if it succeeded
 
-	request *copyRequest // that it is working on, or nil
+	request *copyRequest // the request in progress, or nil
 }
 
-// copyRequest is the request of FINISH for a pass over all keys. The recopier owns it until answered is set.
+// copyRequest is FINISH's request to copy all keys that are set aside. The recopier owns it until answered is set.
 type copyRequest struct {
 	force    bool // see copyKeys
 	copied   int64
@@ -25,8 +26,9 @@ type copyRequest struct {
 	answered atomic.Bool
 }
 
-// run copies batches until the stream, which is handled up to an offset, has to catch up with them. After a failure
-// nobody waits for further batches: FINISH asks again, and reports the failure. An error ends the import.
+// run copies batches until the stream, which has been processed up to offset handled, must catch up with them. If a
+// batch fails, the pass ends, so that nobody waits for more batches. FINISH will request a new pass and report any
+// failure. An error from run ends the import.
 func (r *recopier) run(handled int64) error {
 	m := r.m
 	for {
@@ -58,11 +60,11 @@ func (r *recopier) run(handled int64) error {
 	return r.rest()
 }
 
-// rest ends a pass. An error ends the import.
+// endPass completes a pass and answers any request. An error ends the import.
 func (r *recopier) rest() error {
 	m := r.m
 	if r.request != nil {
-		if err := m.idle(); err != nil { // a copy that fails puts its key aside again
+		if err := m.idle(); err != nil { // wait, because a failed copy sets its key aside again
 			return err
 		}
 		r.request.answered.Store(true)
@@ -70,7 +72,7 @@ func (r *recopier) rest() error {
 	}
 	m.recopies.Store(false)
 	m.mu.Lock()
-	pauseFollows := m.state == importFinishes // in which a new connection would take time
+	pauseFollows := m.state == importFinishes // reconnecting would lengthen the pause
 	m.mu.Unlock()
 	if !pauseFollows {
 		r.close()
@@ -106,7 +108,7 @@ func (r *recopier) next() error {
 	return m.plan.CopiesFailed()
 }
 
-// copy returns the offset up to which the copies may have the effects of the stream.
+// copy copies keys from the source, and returns the offset up to which the copies may already reflect the stream.
 func (r *recopier) copy(keys []importer.Key) (offset int64, err error) {
 	if r.source == nil {
 		if r.source, err = r.m.dial(); err != nil {

@@ -5,15 +5,15 @@ import (
 	"fmt"
 )
 
-// The settings with which FINISH makes the source refuse all writes with -NOREPLICAS.
+// The settings that FINISH uses to make the source reject all writes with -NOREPLICAS.
 const (
 	minReplicas = "min-replicas-to-write"
-	maxLag      = "min-replicas-max-lag" // 0 turns the other setting off
+	maxLag      = "min-replicas-max-lag" // 0 disables min-replicas-to-write
 
 	tooManyReplicas = "1000" // more than the source can have
 )
 
-// writeSettings has the values of these settings before FINISH.
+// writeSettings holds the values that these settings had before FINISH.
 type writeSettings struct{ replicas, lag string }
 
 func (c *sourceConn) writeSettings() (s writeSettings, err error) {
@@ -24,7 +24,7 @@ func (c *sourceConn) writeSettings() (s writeSettings, err error) {
 	return s, err
 }
 
-// refuseWrites makes the source refuse all writes.
+// refuseWrites makes the source reject all writes.
 func (c *sourceConn) refuseWrites(before writeSettings) error {
 	_, err := c.Ask("CONFIG", "SET", minReplicas, tooManyReplicas)
 	if err == nil && before.lag == "0" {
@@ -42,7 +42,8 @@ func (c *sourceConn) allowWrites(before writeSettings) error {
 	return err
 }
 
-// undoRefusal allows the writes at the source again because of an error, which it returns with the outcome.
+// undoRefusal re-enables writes on the source after FINISH has failed. It returns cause, annotated with whether that
+// worked.
 func (m *importing) undoRefusal(c *sourceConn, before writeSettings, cause error) error {
 	if c.allowWrites(before) != nil && m.redialToAllowWrites(before) != nil {
 		return fmt.Errorf("%w; the source may refuse writes until you send CONFIG SET %s %s there",
@@ -51,7 +52,7 @@ func (m *importing) undoRefusal(c *sourceConn, before writeSettings, cause error
 	return fmt.Errorf("%w; the source has refused writes meanwhile, and accepts them again", cause)
 }
 
-// redialToAllowWrites uses a new connection, which works even if the import has been stopped.
+// redialToAllowWrites calls allowWrites on a new connection, which works even if the import has been stopped.
 func (m *importing) redialToAllowWrites(before writeSettings) error {
 	c, err := m.server.Dial(context.WithoutCancel(m.running))
 	if err != nil {

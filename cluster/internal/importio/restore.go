@@ -14,16 +14,16 @@ import (
 	"duva/cluster/node"
 )
 
-// Restored counts the keys of a restore.
+// Restored holds the key counts of a restore.
 type Restored struct {
 	Keys    int64
-	Skipped int64 // further keys, which origins own
+	Skipped int64 // keys not restored because origins own them
 
-	Existing int64 // further keys, which Skip has left as they are
+	Existing int64 // keys left unchanged because of Skip
 }
 
-// Restore writes the keys of a dump, and returns their number. Nothing changes before the whole dump has been received
-// and checked. If a restore with Refuse fails later, it deletes the keys that it has created.
+// Restore writes the keys in a dump, and returns their counts. It changes nothing until the entire dump has been
+// received and checked. If a restore with Refuse fails after that, it deletes the keys that it created.
 func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may node.Rights) (done Restored, err error) {
 	file, err := NewTempFile(s.Node.Config().Dir)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.askTargetStats() // all evictions of a server that is missing count
+	before, _ := m.askTargetStats() // if a server does not answer, all of its evictions count later
 	m.rights, err = may, before.otherOrigins
 	if err == nil {
 		err = m.loadAll(m.watch(file, size))
@@ -51,7 +51,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		m.end(importFinished, nil)
 		return m.restored(), nil
 	}
-	_ = m.idleBy(time.Now().Add(undoStall)) // so that no write follows the deletions
+	_ = m.idleBy(time.Now().Add(undoStall)) // so that no in-flight write lands after the deletions
 	m.fail(err)
 	err = clause{err}
 	switch {
@@ -71,12 +71,12 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	return done, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
 }
 
-// errRestored begins the errors of a restore that has written all keys.
+// errRestored is wrapped by the errors of a restore that did write all keys.
 var errRestored = errors.New("the keys are restored")
 
 var errDefinitions = fmt.Errorf("%w, but not all functions or indexes", errRestored)
 
-// clause is an error without the full stop that ends some replies, so that more text can follow.
+// clause wraps an error and strips its trailing period, which some replies have, so that more text can follow.
 type clause struct{ error }
 
 func (c clause) Error() string { return strings.TrimSuffix(c.error.Error(), ".") }
@@ -93,19 +93,19 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 	return m, err
 }
 
-// keptAll returns an error if servers have evicted keys since an earlier count.
+// checkNoEvictions returns an error if any server has evicted keys since before was taken.
 func (m *importing) keptAll(before targetStats) error {
-	now, _ := m.askTargetStats() // a server that is missing has failed after it had all keys
+	now, _ := m.askTargetStats() // a server that does not answer failed after it received all keys
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
 	}
 	return nil
 }
 
-// undoStall is the longest time that the end of a failed restore waits without progress.
+// undoTimeout is how long the cleanup after a failed restore waits without progress.
 const undoStall = 10 * time.Second
 
-// undoRestore deletes the keys and indexes of a dump, none of which existed before the restore.
+// undoRestore deletes the keys and indexes in a dump. None of them existed before the restore.
 func (s *Server) undoRestore(dump *io.SectionReader) error {
 	m, err := s.newRestore(Replace)
 	if err != nil {
@@ -138,9 +138,9 @@ func (s *Server) undoRestore(dump *io.SectionReader) error {
 	return err
 }
 
-// loadAll loads a dump, and again those keys whose commands have failed.
+// loadAll loads a dump, and retries the keys whose commands failed.
 func (m *importing) loadAll(dump *io.SectionReader) error {
-	var leftBefore, left, last string // the plan counts the libraries and indexes that any pass has left out
+	var leftBefore, left, last string // plan.Left accumulates skipped libraries and indexes across passes
 	err := m.repeat(dump, func() error {
 		err := m.load(dump)
 		m.mu.Lock()

@@ -9,18 +9,20 @@ import (
 	"duva/cluster/importer"
 )
 
-// restoreTries is the number of passes after which a restore fails, unless they halve the number of failed keys.
+// restoreTries is the number of passes after which a restore gives up. The count restarts whenever the number of failed
+// keys halves.
 const restoreTries = 3
 
-// repeat runs a pass over a dump until no key fails. Keys fail because leaders change or nodes die, which a long
-// restore must expect. So a further pass writes only them, unless the keys of earlier passes turn out to be lost.
+// repeat runs pass over a dump until no key fails. Keys fail when leaders change or nodes die, which is to be expected
+// during a long restore. A retry writes only the failed keys, unless keys from earlier passes turn out to have been
+// lost.
 func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 	fewest, whole := 0, false
 	for tries := restoreTries; ; {
 		err := pass()
 		failed, last := m.takeFailed()
 		switch {
-		case errors.Is(err, context.Canceled) && len(failed) > 0: // too many have failed
+		case errors.Is(err, context.Canceled) && len(failed) > 0: // canceled because too many keys failed
 			tries = 0
 		case errors.Is(err, context.Canceled):
 			return errors.New("the restore was interrupted")
@@ -40,7 +42,7 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 		if tries == 0 {
 			return fmt.Errorf("some keys could not be written: %s", last)
 		}
-		m.only, m.source.Replace = failed, m.skips == nil // the keys may have been written in part
+		m.only, m.source.Replace = failed, m.skips == nil // the keys may be partially written
 		m.srv.Log.Warn("retrying keys that failed to restore", "keys", len(failed), "error", last)
 	}
 }
@@ -57,14 +59,15 @@ func (m *importing) takeFailed() (failed map[importer.Key]bool, last string) {
 	return failed, m.plan.LastError()
 }
 
-// lacksKeys reports whether the servers may have fewer keys than a dump, as after the restart of a cluster in memory.
+// lacksKeys reports whether the servers may have fewer keys than the dump, as happens when an in-memory cluster
+// restarts.
 func (m *importing) lacksKeys(dump *io.SectionReader) bool {
-	here, _ := m.askTargetStats() // the keys of a server that does not answer are missing
+	here, _ := m.askTargetStats() // keys on a server that does not answer count as missing
 	keys, err := m.liveKeys(dump, nil)
 	return err != nil || here.keys.All < keys
 }
 
-// written reports whether an earlier pass has written the key of a command of a dump.
+// written reports whether an earlier pass has already written the key of a dump's command.
 func (m *importing) written(db int, args [][]byte) bool {
 	return m.only != nil && !isDefinition(args) && !m.only[importer.Key{DB: db, Name: string(args[1])}]
 }

@@ -10,23 +10,24 @@ import (
 	"duva/cluster/importer"
 )
 
-// The lanes have all rights. The user who begins an import or a restore may run RESTORE for all keys, which covers any
-// change of a key. This file checks the rest: functions, indexes and messages.
+// The lanes have all permissions. The user who starts an import or restore must be allowed to run RESTORE on all keys,
+// which covers any change to a key. This file checks the permissions for everything else: functions, indexes and
+// pub/sub messages.
 
-// ErrRights ends an import or a restore before it changes anything.
+// ErrRights reports a missing permission. It ends an import or restore before anything has changed.
 var ErrRights = errors.New("NOPERM the user lacks a right")
 
-// checkRights returns an error if the user may not create the libraries and indexes of a dump. indexed reports whether
-// the source has indexes beside those in the dump.
+// checkRights returns an error if the user may not create the libraries and indexes in a dump. indexed says whether the
+// source has indexes in addition to those in the dump.
 func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 	ofLibraries, ofIndexes := m.needs("FUNCTION LOAD"), m.needs("FT.CREATE")
-	if m.source.Replace && !m.changes { // a further attempt replaces only what the first one has created
+	if m.source.Replace && !m.changes { // a retry replaces only what the first attempt created
 		ofIndexes = cmp.Or(ofIndexes, m.needs("FT.DROPINDEX"))
 	}
 	if ofIndexes == nil && ofLibraries == nil || ofIndexes != nil && indexed {
 		return ofIndexes
 	}
-	// They may follow the keys.
+	// Scan the whole dump, because definitions may come after the keys.
 	for d := smallCommandsOf(dump).For(m.target); ; {
 		switch _, args, err := d.Next(); {
 		case err == io.EOF:
@@ -42,7 +43,7 @@ func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 	}
 }
 
-// needs returns an error unless the user may run a command without keys.
+// checkPermission returns an error unless the user may run command, which takes no keys.
 func (m *importing) needs(command string) error {
 	if m.rights(bytes.Fields([]byte(command + " name"))) {
 		return nil
@@ -50,8 +51,8 @@ func (m *importing) needs(command string) error {
 	return fmt.Errorf("%w: the data has definitions that need %s", ErrRights, command)
 }
 
-// forbids reports whether a job of the stream exceeds the user's rights. A lost definition keeps FINISH from
-// succeeding, and a lost message does not. The caller holds m.mu.
+// forbids reports whether a job from the stream must be dropped because the user lacks permission. Dropping a library
+// or index definition makes FINISH fail, but dropping a message does not. The caller must hold m.mu.
 func (m *importing) forbids(job importer.Job) bool {
 	if m.rights(job.Args) {
 		return false

@@ -14,16 +14,17 @@ import (
 	"duva/persist/rdb"
 )
 
-// To replace a container or an index, a load deletes it first. A server without room accepts only the deletion.
+// To replace a container or an index, a load first deletes it. A server that is out of memory would accept the deletion
+// but reject the new value, so this file checks for free memory in advance.
 
-// mayBeLost is part of the errors of a load that has begun to replace.
+// mayBeLost is included in the errors of a load that has started replacing keys.
 const mayBeLost = "keys and indexes that were being replaced may be lost"
 
-// longestNumber is the length up to which a text may be stored as a number, in fewer bytes.
+// maxNumberLength is the length up to which a string may be stored more compactly as a number.
 const longestNumber = 20
 
-// checkRoom returns an error if a server is known to lack room for a load. A restore with Refuse needs no check,
-// because it is undone after a failure.
+// checkRoom returns an error if a server is known to have too little memory for a load. A restore with Refuse needs no
+// check, because it is rolled back on failure.
 func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error {
 	if !m.source.Replace && !m.target.Live && m.skips == nil {
 		return nil
@@ -51,7 +52,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 			scarce[d] = r
 		}
 	}
-	if len(scarce) == 0 || m.changes { // a further attempt writes only some keys
+	if len(scarce) == 0 || m.changes { // a retry writes only some of the keys
 		return nil
 	}
 	if err := m.countExisting(dump, demands); err != nil {
@@ -59,7 +60,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	}
 	for d, r := range scarce {
 		for _, other := range demands.written {
-			if other != d { // the server may follow shards that shrink
+			if other != d { // the server may also hold replicas of shards that shrink
 				r.free += max(0, other.freed-other.bytes)
 			}
 		}
@@ -70,13 +71,13 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	return nil
 }
 
-// usageCommand returns the command that measures a key. Unlike EXISTS, it counts no miss.
+// usageCommand returns the command that measures a key's memory. Unlike EXISTS, it does not count as a keyspace miss.
 func usageCommand(key []byte) [][]byte {
 	return [][]byte{[]byte("MEMORY"), []byte("USAGE"), key, []byte("SAMPLES"), []byte("0")}
 }
 
-// countExisting corrects the demands for the keys that the load replaces or skips. A key about which its server gives
-// no answer counts as existing, with the same size.
+// countExisting adjusts the demands for the existing keys that the load will replace or skip. If a server does not
+// answer for a key, the key is assumed to exist with the same size as in the dump.
 func (m *importing) countExisting(dump *io.SectionReader, demands *demands) error {
 	if !m.source.Replace && m.skips == nil {
 		return nil
@@ -102,9 +103,11 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 	return cmp.Or(err, ended, m.idle())
 }
 
-// checkDemand returns an error if a demand clearly exceeds the room of a server that evicts nothing.
+// checkDemand returns an error if a demand clearly exceeds the free memory of a server that does not evict.
 func (m *importing) checkDemand(dump *io.SectionReader, d *demand, r room) error {
-	const doubtShare = 16 // of maxmemory; clients, indexes and keys that expire may free some memory meanwhile
+	// Allow 1/16 of maxmemory as slack, because clients, indexes and expiring keys may free some memory during the
+	// load.
+	const doubtShare = 16
 	available := min(r.limit, r.free+d.freed)
 	least, most := d.bytes, min(r.limit, available+r.limit/doubtShare)
 	if least > most && r.compresses {
@@ -120,9 +123,9 @@ func (m *importing) checkDemand(dump *io.SectionReader, d *demand, r room) error
 		least, r.server, r.limit, available)
 }
 
-// leastCompressed measures a sample of the keys of a demand with the codec, and returns the lower end of its estimate.
+// minCompressed compresses a sample of a demand's keys, and returns a low estimate of their total compressed size.
 func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int64) (int64, error) {
-	const sampleShare = 16 // of maxmemory
+	const sampleShare = 16 // the sample may use 1/16 of maxmemory
 	gauge := estimate.NewGauge(limit / sampleShare)
 	slices.Sort(d.kept)
 	var damage error
@@ -137,8 +140,8 @@ func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int
 	return gauge.MinCompressed()
 }
 
-// leastBytes returns a lower bound for the memory, without compression, of the item that a reader of a checked dump has
-// just returned.
+// minBytes returns a lower bound on the uncompressed memory size of e, the item that in has just returned. The dump
+// must already have been checked.
 func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	sum := int64(len(e.Key))
 	add := func(text []byte) {
@@ -165,7 +168,7 @@ func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	return sum
 }
 
-// eachStreamValue visits the values in an element of a stream. The names of the fields may be stored only once.
+// eachStreamValue visits the field values in a stream element. It skips the field names, which may be stored only once.
 func eachStreamValue(el *rdb.Element, visit func([]byte)) {
 	if el.Text[0] != rdb.StreamNode {
 		return
@@ -177,16 +180,17 @@ func eachStreamValue(el *rdb.Element, visit func([]byte)) {
 	}
 }
 
-// room describes the memory of a server.
+// room describes a server's memory.
 type room struct {
 	server      string
-	limit, free int64 // maxmemory, and its unused part
+	limit, free int64 // maxmemory, and how much of it is unused
 	policy      string
 	compresses  bool
-	full        bool // it refuses writes; only a load that replaces asks for this
+	full        bool // the server rejects writes; checked only for a load that replaces keys
 }
 
-// roomFor asks the leader of a key. One that does not answer has no limit, because the lanes wait for the next leader.
+// roomFor asks a key's leader about its memory. A leader that does not answer is treated as unlimited, because the
+// lanes will wait for the next leader.
 func (m *importing) roomFor(key []byte) room {
 	layout := m.srv.Node.RoutedLayout()
 	c, err := m.dialLeader(layout.Shard(layout.Slot(key)))
@@ -197,7 +201,7 @@ func (m *importing) roomFor(key []byte) room {
 	info, _ := c.Ask("INFO", "memory")
 	facts := importer.Facts(string(info.Text))
 	figure := func(name string) int64 {
-		n, _ := strconv.ParseInt(facts[name], 10, 64) // 0 without an answer
+		n, _ := strconv.ParseInt(facts[name], 10, 64) // 0 if there was no reply
 		return n
 	}
 	r := room{server: c.Name, limit: figure("maxmemory"), policy: facts["maxmemory_policy"]}
@@ -205,12 +209,12 @@ func (m *importing) roomFor(key []byte) room {
 		return r
 	}
 	r.free = max(0, r.limit-figure("used_memory")+figure("mem_not_counted_for_evict"))
-	compression, _ := (&sourceConn{RedisConn: c}).setting("compression") // older releases lack it
+	compression, _ := (&sourceConn{RedisConn: c}).setting("compression") // missing in older releases
 	r.compresses = compression == "yes"
 	if !m.source.Replace {
 		return r
 	}
-	// A full server refuses to queue a write. The transaction ends with the connection, and never runs.
+	// A full server refuses even to queue a write. The transaction never runs, because the connection is closed.
 	if _, err = c.Ask("MULTI"); err == nil {
 		_, err = c.Ask("SETRANGE", string(key), "0", "")
 	}
@@ -218,8 +222,8 @@ func (m *importing) roomFor(key []byte) room {
 	return r
 }
 
-// warnOfLossLocked adds mayBeLost to an error of an IMPORT with REPLACE, some of whose writes have found no room. The
-// caller holds m.mu.
+// warnOfLossLocked adds mayBeLost to the error of an IMPORT with REPLACE if some of its writes ran out of memory. The
+// caller must hold m.mu.
 func (m *importing) warnOfLossLocked(err error) error {
 	if err == nil || !m.target.Live || !m.source.Replace || strings.Contains(err.Error(), mayBeLost) ||
 		!strings.Contains(err.Error()+m.plan.LastError(), cache.ErrMemory) {

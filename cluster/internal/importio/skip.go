@@ -7,25 +7,26 @@ import (
 	"duva/resp"
 )
 
-// Existing says what a restore does if a key, a library or an index exists already.
+// Existing selects what a restore does if a key, library or index already exists.
 type Existing uint8
 
-// The choices.
+// The values of Existing.
 const (
-	Refuse  Existing = iota // nothing changes
-	Replace                 // the dump wins
-	Skip                    // the server wins, even if a client creates the key during the restore
+	Refuse  Existing = iota // fail without changing anything
+	Replace                 // overwrite it
+	Skip                    // keep it, even if a client creates the key during the restore
 )
 
-// skipping is the state of a restore with Skip. It creates each key at once, and only if it is missing. So it can
-// be repeated, and it deletes nothing after a failure.
+// skipping is the state of a restore with Skip. Such a restore creates each key atomically, and only if it does not
+// exist. It is therefore safe to repeat, and deletes nothing after a failure.
 type skipping struct {
-	created int64 // keys, in all attempts; importing.mu guards it
+	created int64 // keys created across all attempts; guarded by importing.mu
 
-	names liveNames // before the first attempt; only the goroutine of load uses this
+	names liveNames // names in use before the first attempt; used only by load's goroutine
 }
 
-// settles counts the reply to a command, and reports whether the command has done all that it should.
+// handleReply counts a created key, and reports whether the command needs no retry, because it succeeded or its target
+// already exists.
 func (s *skipping) settles(command []byte, fault string) bool {
 	if fault != "" {
 		return strings.HasPrefix(fault, "BUSYKEY ") || fault == string(indexset.ErrExists) || libraryExists.MatchString(fault)
@@ -38,13 +39,13 @@ func (s *skipping) settles(command []byte, fault string) bool {
 	return true
 }
 
-// restored returns the counts of a restore that has succeeded.
+// restored returns the counts for a successful restore.
 func (m *importing) restored() Restored {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	done := Restored{Keys: m.keys - m.skipped, Skipped: m.skipped}
 	if m.skips != nil {
-		done.Existing = max(0, done.Keys-m.skips.created) // a key that expires may be created in each attempt
+		done.Existing = max(0, done.Keys-m.skips.created) // an expiring key may be created once per attempt
 		done.Keys -= done.Existing
 	}
 	return done

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	sourceSilence = time.Minute // a source that sends nothing for so long is lost; it sends a PING every 10 s
-	ackPeriod     = time.Second // between two acknowledgements
-	sourceBuffer  = 256 << 10   // bytes that are read at once
-	mostLine      = 64 << 10    // bytes of a reply to PSYNC
+	sourceSilence = time.Minute // a source that is silent this long is disconnected; it sends PING every 10 s
+	ackPeriod     = time.Second // interval between acknowledgements
+	sourceBuffer  = 256 << 10   // size of the read buffer
+	mostLine      = 64 << 10    // maximum length of a line in the reply to PSYNC
 )
 
-// ReconnectPause is the pause between two attempts to connect. The tests shorten it.
+// ReconnectPause is the delay between connection attempts. Tests shorten it.
 var ReconnectPause = time.Second
 
 // sourceConn is a connection to the source.
@@ -37,7 +37,7 @@ func (m *importing) dial() (*sourceConn, error) {
 	return &sourceConn{RedisConn: c}, nil
 }
 
-// await reads further input, for which the source has sourceSilence.
+// await reads more input, waiting up to sourceTimeout.
 func (c *sourceConn) await() error {
 	if len(c.In) == 0 {
 		c.In = c.Buf[:0]
@@ -48,7 +48,7 @@ func (c *sourceConn) await() error {
 	return c.More()
 }
 
-// line reads a line that is not empty. The source sends empty ones while it prepares its dump.
+// line reads the next non-empty line. The source sends empty lines while it prepares its dump.
 func (c *sourceConn) line() (string, error) {
 	for {
 		if end := bytes.IndexByte(c.In, '\n'); end >= 0 {
@@ -67,7 +67,7 @@ func (c *sourceConn) line() (string, error) {
 	}
 }
 
-// psync asks for the history of the source from an offset on, and waits for the first byte in response.
+// psync requests the source's replication stream from offset onward, and waits for the first byte of the response.
 func (c *sourceConn) psync(id string, offset int64, valkey9 bool) error {
 	c.Buf = make([]byte, 0, sourceBuffer)
 	c.In = c.Buf
@@ -76,7 +76,7 @@ func (c *sourceConn) psync(id string, offset int64, valkey9 bool) error {
 			return err
 		}
 	}
-	// Without the capability eof, the source would have to write the dump to its own disk, and would leave it there.
+	// Without the eof capability, the source would have to write the dump to its own disk, and would leave it there.
 	if _, err := c.Ask("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "duva"); err != nil {
 		return err
 	}
@@ -101,8 +101,9 @@ func (m *importing) answer(c *sourceConn) (importer.Answer, error) {
 	return a, err
 }
 
-// askDump connects to the source and asks for a dump. A diskless source first waits for other replicas, by default for
-// 5 seconds, and sends an empty line every second. IMPORT FROM takes that as consent, because its client may time out.
+// askDump connects to the source and requests a dump. A diskless source first waits for other replicas, for 5 seconds
+// by default, and sends an empty line every second. IMPORT FROM treats such a line as acceptance, because its client
+// might otherwise time out.
 func (m *importing) askDump() (*sourceConn, error) {
 	c, err := m.connect("?", -1)
 	if err != nil {
@@ -118,7 +119,7 @@ func (m *importing) askDump() (*sourceConn, error) {
 	return c, nil
 }
 
-// beginDump reads the reply to the PSYNC of askDump.
+// beginDump reads the reply to the PSYNC that askDump sent.
 func (m *importing) beginDump(c *sourceConn) error {
 	a, err := m.answer(c)
 	if err != nil {
@@ -134,7 +135,8 @@ func (m *importing) beginDump(c *sourceConn) error {
 	return nil
 }
 
-// receive stores the dump in a file. If the connection is lost meanwhile, it begins again, for no key has changed yet.
+// receive stores the dump in a file. If the connection is lost during the transfer, it starts over, which is safe
+// because no key has changed yet.
 func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error) {
 	for {
 		dump, size, lost, err := m.receiveDump(c)
@@ -154,7 +156,7 @@ func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error)
 	}
 }
 
-// receiveDump stores a dump in a file. lost reports whether the error belongs to the connection.
+// receiveDump makes one attempt to store the dump in a file. lost reports whether err is a connection error.
 func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost bool, err error) {
 	if c.queued {
 		if err := m.beginDump(c); err != nil {
@@ -198,8 +200,8 @@ func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost 
 	return dump, size, false, nil
 }
 
-// interrupted notes why the connection to the source was lost, and waits before the next attempt. It returns false if the import
-// has ended.
+// interrupted records why the connection to the source was lost, and waits before the next attempt. It returns false if
+// the import has ended.
 func (m *importing) interrupted(err error) bool {
 	m.mu.Lock()
 	first := m.fault == nil
@@ -213,7 +215,7 @@ func (m *importing) interrupted(err error) bool {
 	return outbound.Sleep(m.running, ReconnectPause)
 }
 
-// connect connects to the source and asks for its history.
+// connect connects to the source and sends PSYNC.
 func (m *importing) connect(id string, offset int64) (*sourceConn, error) {
 	c, err := m.dial()
 	if err != nil {
@@ -226,7 +228,7 @@ func (m *importing) connect(id string, offset int64) (*sourceConn, error) {
 	return c, nil
 }
 
-// follow moves the stream into the spool. If the connection is lost, it continues at the same offset.
+// follow copies the stream into the spool. If the connection is lost, it reconnects and resumes at the same offset.
 func (m *importing) follow(c *sourceConn) {
 	for {
 		m.setLink(c)
@@ -270,7 +272,7 @@ func (m *importing) follow(c *sourceConn) {
 	}
 }
 
-// pull moves the stream into the spool until an error. lost reports whether the error belongs to the connection.
+// pull copies the stream into the spool until an error occurs. lost reports whether err is a connection error.
 func (m *importing) pull(c *sourceConn) (err error, lost bool) {
 	for {
 		if len(c.In) > 0 {
@@ -288,7 +290,7 @@ func (m *importing) pull(c *sourceConn) (err error, lost bool) {
 	}
 }
 
-// setLink sets the connection for acknowledgements; nil: there is none.
+// setLink sets the connection for acknowledgements. c is nil while there is none.
 func (m *importing) setLink(c *sourceConn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -313,7 +315,7 @@ func (m *importing) ack() {
 			continue
 		}
 		_ = link.SetWriteDeadline(time.Now().Add(sourceSilence))
-		// After an error the reader notices the end of the connection, too.
+		// The error can be ignored, because the reader will also see the connection fail.
 		_, _ = link.Write(resp.AppendCommandString(nil, "REPLCONF", "ACK", strconv.FormatInt(applied, 10)))
 	}
 }

@@ -9,20 +9,20 @@ import (
 )
 
 const (
-	spoolFileBytes = 256 << 20 // after so many bytes a Spool begins another file, so that it can delete this one
-	keptSpool      = 64 << 20  // bytes of disk that an empty Spool may occupy
+	spoolFileBytes = 256 << 20 // size at which a Spool starts a new file, so that old ones can be deleted
+	keptSpool      = 64 << 20  // disk space that an empty Spool may keep
 )
 
 var errSpool = errors.New("dir has no room for more: free some space, or choose a time with fewer writes")
 
-// TempFile is a file that nobody else sees. It disappears at the end of the process at the latest.
+// TempFile is a private temporary file. It disappears when the process exits, if not before.
 type TempFile struct{ *os.File }
 
-// NewTempFile creates a file in a directory.
+// NewTempFile creates a TempFile in dir.
 func NewTempFile(dir string) (TempFile, error) {
 	f, err := os.CreateTemp(dir, "import-*.tmp")
 	if err == nil {
-		_ = os.Remove(f.Name()) // some systems refuse this while the file is open: see Remove
+		_ = os.Remove(f.Name()) // fails on some systems while the file is open, so Remove tries again
 	}
 	return TempFile{f}, err
 }
@@ -33,18 +33,18 @@ func (f TempFile) Remove() {
 	_ = os.Remove(f.Name())
 }
 
-// Spool is a queue of bytes in temporary files. It holds a replication stream while its dump is being loaded. Any
-// goroutine may call its methods.
+// Spool is a byte queue backed by temporary files. It buffers a replication stream while the dump is being loaded. It
+// is safe for concurrent use.
 type Spool struct {
 	dir       string
 	fits      func(waiting int64) bool
 	fileBytes int64
 
 	mu      sync.Mutex
-	more    sync.Cond   // there are bytes to read, or the spool is closed
-	files   []spoolFile // the oldest first
-	waiting int64       // bytes to read
-	allowed int64       // bytes that may be written before fits is asked again
+	more    sync.Cond   // signaled when there are bytes to read, or the spool is closed
+	files   []spoolFile // oldest first
+	waiting int64       // number of unread bytes
+	allowed int64       // bytes that may be written before fits is called again
 	woken   bool        // see wake
 	closed  bool
 }
@@ -54,14 +54,15 @@ type spoolFile struct {
 	read, written int64
 }
 
-// NewSpool returns an empty Spool. About once for each MB it asks fits whether so many bytes may wait.
+// NewSpool returns an empty Spool. About once per MB written, it calls fits to check whether it may hold that many
+// unread bytes.
 func NewSpool(dir string, fits func(waiting int64) bool) *Spool {
 	s := &Spool{dir: dir, fits: fits, fileBytes: spoolFileBytes}
 	s.more.L = &s.mu
 	return s
 }
 
-// Write implements io.Writer. It adds all bytes or none.
+// Write implements io.Writer. It writes all of b or nothing.
 func (s *Spool) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +104,7 @@ func (s *Spool) grow() error {
 	return err
 }
 
-// Read implements io.Reader. It waits for bytes. After Close it returns io.EOF.
+// Read implements io.Reader. It blocks until there are bytes to read, and returns io.EOF after Close.
 func (s *Spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,7 +133,7 @@ func (s *Spool) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// wake makes the present or next Read return even if there are no bytes.
+// wake makes the current or next Read return even if there are no bytes.
 func (s *Spool) wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,7 +141,7 @@ func (s *Spool) wake() {
 	s.more.Signal()
 }
 
-// Len returns the number of bytes that wait.
+// Len returns the number of unread bytes.
 func (s *Spool) Len() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,14 +19,16 @@ import (
 	"duva/resp"
 )
 
-// A large stream, and with Skip any large container, grows under a temporary name and is renamed when it is complete.
-// So no client can write between its pieces, and a failure leaves no part that the next restore would skip.
+// A large stream, or any large container with Skip, is built under a temporary name and renamed once it is complete.
+// This way no client can write between its pieces, and a failure leaves no partial value that the next restore would
+// skip.
 
-// One RESTORE is much faster than pieces, but takes about three times the memory of its value. So it is for values up to
-// wholeBytes or the limit of the ledger, and for a larger one while the server is far from full: see fitsWhole.
+// A single RESTORE is much faster than loading in pieces, but needs about three times the value's size in memory. So it
+// is used for values up to wholeBytes or the limit from RoomForRestore, and for larger ones only while the server has
+// plenty of free memory (see fitsWhole).
 const wholeBytes = 4 << 20
 
-// commandsOf returns the commands of a dump. It creates the large containers itself.
+// commandsOf returns the commands in a dump. Large containers are created by createStaged as they are read.
 func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.Dump {
 	cfg := m.srv.Node.Config()
 	whole, _ := m.srv.Node.RoomForRestore()
@@ -39,7 +41,7 @@ func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.D
 	})
 }
 
-// smallCommandsOf returns the commands of a dump without those for its large containers.
+// smallCommandsOf returns the commands in a dump, omitting those for large containers.
 func smallCommandsOf(dump *io.SectionReader) *importer.Dump {
 	return importer.NewDump(rewound(dump), dump.Size(), false).Stage(importer.Staging{
 		File:    dump,
@@ -50,16 +52,16 @@ func smallCommandsOf(dump *io.SectionReader) *importer.Dump {
 	})
 }
 
-// temporaryName returns a name in the slot of a key. It differs between nodes, which may restore at the same time. It
-// is the same after a crash, so that the next attempt deletes what is left.
+// temporaryName returns a name in the same slot as key. The name differs between nodes, which may be restoring at the
+// same time. It stays the same after a crash, so that the next attempt deletes any leftover.
 func (m *importing) temporaryName(key []byte) []byte {
-	host, _ := os.Hostname() // the settings remain to tell nodes apart
+	host, _ := os.Hostname() // on error, the other inputs still distinguish the nodes
 	cfg, layout := m.srv.Node.Config(), m.srv.Node.Layout()
 	sum := sha256.Sum256(fmt.Append(nil, host, cfg.Bind, cfg.Port, cfg.Dir, string(key)))
 	return fmt.Appendf(nil, "%sduva:restore:%x", layout.TagFor(layout.Slot(key)), sum[:16])
 }
 
-// keyFault is an error that concerns only one key, such as an error reply.
+// keyError is an error that affects only one key, such as an error reply.
 type keyFault string
 
 func (f keyFault) Error() string { return string(f) }
@@ -68,18 +70,18 @@ const errExists keyFault = "BUSYKEY Target key name already exists."
 
 var errNeedsRestore = errors.New("one RESTORE has to create the key")
 
-// stagedKey is a large container on its way.
+// stagedKey is a large container that is being built under its temporary name.
 type stagedKey struct {
 	*importer.Pieces
 	m    *importing
 	lane *lane
 
-	// importing.mu guards these.
-	fault  keyFault // the first one
-	number int64    // the last reply
+	// The following fields are guarded by importing.mu.
+	fault  keyFault // the first error
+	number int64    // the integer in the last reply
 }
 
-// createStaged creates a large container. Its result counts like that of one RESTORE.
+// createStaged creates a large container, and records the outcome as if it were a single RESTORE.
 func (m *importing) createStaged(p *importer.Pieces) (declined bool, err error) {
 	restore := [][]byte{[]byte("RESTORE"), p.Item.Key, strconv.AppendInt(nil, p.Item.Deadline, 10), nil, []byte("ABSTTL")}
 	if m.written(p.Item.DB, restore) {
@@ -134,9 +136,10 @@ func (k *stagedKey) prepare() error {
 	return k.makeRoom(old)
 }
 
-// makeRoom keeps the old value, which has so many bytes, for its clients and for the case of a failure. It deletes that
-// value only if the new one has room in its place, but not beside it. If even that is in doubt, the server must
-// decide about the whole value.
+// makeRoom decides what to do with the key's existing value, which uses old bytes. It prefers to keep that value, for
+// its readers and in case the load fails. It deletes it only if the new value fits in its place but not alongside it.
+// If even that is doubtful, it falls back to a single RESTORE, so that the server accepts or rejects the value as a
+// whole.
 func (k *stagedKey) makeRoom(old int64) error {
 	r, shape := k.m.roomFor(k.Name), k.Item.Type.Shape()
 	if k.fitsWhole(r) {
@@ -145,10 +148,10 @@ func (k *stagedKey) makeRoom(old int64) error {
 	if r.limit == 0 || r.compresses && (shape == rdb.List || shape == rdb.Hash) {
 		return nil
 	}
-	if k.Bytes > r.limit { // it would evict all other keys in vain
+	if k.Bytes > r.limit { // the value would evict all other keys and still not fit
 		return keyFault(cache.ErrMemory)
 	}
-	most := k.Bytes * 3 / 2 // with the unused parts of its blocks
+	most := k.Bytes * 3 / 2 // includes the unused space in the container's blocks
 	if old == 0 || most <= r.free {
 		return nil
 	}
@@ -160,15 +163,15 @@ func (k *stagedKey) makeRoom(old int64) error {
 	return err
 }
 
-// fitsWhole reports whether one RESTORE fits into the present free memory of this node and of the key's leader. No
-// other key of the dump is on its way.
+// fitsWhole reports whether a single RESTORE fits in the memory that is currently free on both this node and the key's
+// leader. No other key from the dump is in flight at this point.
 func (k *stagedKey) fitsWhole(leader room) bool {
 	const (
-		copies       = 8  // of the value, with those in a log and the garbage
-		elementBytes = 32 // that Pieces.Bytes leaves out
+		copies       = 8  // copies of the value, including those in a log and the garbage
+		elementBytes = 32 // overhead per element, which Pieces.Bytes omits
 	)
 	bytes := k.Bytes
-	if k.Item.Type.Shape() != rdb.Stream { // whose entries stay packed
+	if k.Item.Type.Shape() != rdb.Stream { // stream entries stay packed
 		bytes += elementBytes * k.Length
 	}
 	_, free := k.m.srv.Node.RoomForRestore()
@@ -178,7 +181,7 @@ func (k *stagedKey) fitsWhole(leader room) bool {
 	return copies*bytes <= free
 }
 
-// publish gives the complete container its deadline and its name.
+// publish sets the completed container's expiration time, and renames it to its real name.
 func (k *stagedKey) publish() error {
 	deadline := k.Item.Deadline
 	if deadline != 0 {
@@ -212,7 +215,7 @@ func (k *stagedKey) note(number int64, fault string) {
 	k.number, k.fault = number, cmp.Or(k.fault, keyFault(fault))
 }
 
-// ask is put, and returns the number in the reply.
+// ask sends a command like put, waits for the reply, and returns the integer in it.
 func (k *stagedKey) ask(args ...[]byte) (int64, error) {
 	if err := cmp.Or(k.put(args), k.m.idle()); err != nil {
 		return 0, err
@@ -242,7 +245,7 @@ func (k *stagedKey) discard() {
 	}
 }
 
-// discardWithoutLane uses a new connection, which works even if the import has been stopped.
+// discardWithoutLane deletes the temporary key over a new connection, which works even if the import has been stopped.
 func (k *stagedKey) discardWithoutLane() error {
 	ctx, cancel := context.WithTimeout(k.m.srv.Running, undoStall)
 	defer cancel()
@@ -256,12 +259,12 @@ func (k *stagedKey) discardWithoutLane() error {
 	if _, err := c.Ask("SELECT", strconv.Itoa(k.Item.DB)); err != nil {
 		return err
 	}
-	// The pieces that were on their way can create the key again.
+	// Pieces that were still in flight can recreate the key, so repeat until it is gone.
 	for {
 		deleted, err := c.Ask("DEL", string(k.Name))
 		if err != nil || deleted.Int == 0 {
 			return err
 		}
-		outbound.Sleep(ctx, laneAgain) // after the end of ctx, Ask fails
+		outbound.Sleep(ctx, laneAgain) // once ctx expires, Ask fails and ends the loop
 	}
 }

@@ -2,12 +2,12 @@ package importio
 
 import "bytes"
 
-// A connection has one round in the log at a time, so a single lane would wait for a sync and a round trip after each
-// laneBytes. The keys of a dump do not depend on each other. So each shard has several lanes for them, its
-// stripes, whose rounds share log entries. The stream of an import needs its order, and uses only the first stripe.
+// A connection has only one round in the log at a time, so a single lane would wait for an fsync and a round trip after
+// every laneBytes. The keys in a dump are independent, so each shard loads them over several lanes, called stripes,
+// whose rounds share log entries. An import's replication stream must stay in order, so it uses only the first stripe.
 const (
-	mostStripes = 24 // of a shard
-	enoughLanes = 48 // of all shards, which share the syncs of their nodes
+	mostStripes = 24 // per shard
+	enoughLanes = 48 // across all shards, because shards on the same node share fsyncs
 )
 
 func (m *importing) openLanes() {
@@ -15,7 +15,7 @@ func (m *importing) openLanes() {
 	defer m.mu.Unlock()
 	m.stripes = 1
 	if n := m.srv.Node; n.Clustered() {
-		const share = 16 // the stripes take at most this part of maxclients
+		const share = 16 // the stripes use at most 1/16 of maxclients
 		lanes := min(enoughLanes, int(n.Config().MaxClients)/share)
 		m.stripes = max(1, min(mostStripes, lanes/len(n.RoutedLayout().Present())))
 	}
@@ -25,7 +25,7 @@ func (m *importing) openLanes() {
 	}
 }
 
-// laneFor returns the lane for a command of a dump.
+// laneFor returns the lane for one of a dump's commands.
 func (m *importing) laneFor(args [][]byte) *lane {
 	stripe := 0
 	if m.stripes > 1 && !isDefinition(args) {
@@ -34,7 +34,7 @@ func (m *importing) laneFor(args [][]byte) *lane {
 	return m.lanes[stripe*m.target.Lanes()+m.target.LaneOf(args)]
 }
 
-// isDefinition reports whether a command of a dump concerns a library or an index, and not a key.
+// isDefinition reports whether a dump's command is for a library or an index rather than a key.
 func isDefinition(args [][]byte) bool {
 	return string(args[0]) == "FUNCTION" || bytes.HasPrefix(args[0], []byte("FT."))
 }

@@ -10,20 +10,20 @@ import (
 	"duva/cluster/importer"
 )
 
-// counters has a counter of INFO for each server, by its run_id.
+// counters maps each server's run_id to the value of one INFO counter.
 type counters map[string]int64
 
-// targetStats has figures from INFO of the servers that receive the keys. A write that was acknowledged may still be
-// evicted or flushed before an import or a restore ends, which would then report success although keys are missing. So
-// these figures are taken before and afterwards, and compared.
+// targetStats holds INFO statistics from the servers that receive the keys. An acknowledged write can still be evicted
+// or flushed before an import or restore ends, which would then report success with keys missing. To detect that, the
+// statistics are collected before and after, and compared.
 type targetStats struct {
-	evictions, flushes counters // each replica of a shard counts its evictions
+	evictions, flushes counters // every replica of a shard counts its evictions
 	keys               importer.Count
 	identity           string // see identityOf
-	otherOrigins       error  // a leader may send keys to an origin that this node does not know
+	otherOrigins       error  // set if a leader may send keys to an origin that this node does not know
 }
 
-// askTargetStats asks the leaders of all shards. After an error some are missing in the result.
+// askTargetStats collects the statistics from all shard leaders. On error, the result is incomplete.
 func (m *importing) askTargetStats() (targetStats, error) {
 	counts := targetStats{evictions: counters{}, flushes: counters{}}
 	for shard := range m.srv.ShardOfEachLeader {
@@ -51,7 +51,7 @@ func (m *importing) askTargetStats() (targetStats, error) {
 	return counts, nil
 }
 
-// ShardOfEachLeader yields one shard of each node that leads any.
+// ShardOfEachLeader yields one shard for each node that leads any.
 func (s *Server) ShardOfEachLeader(yield func(shard int) bool) {
 	seen := map[string]bool{}
 	for _, shard := range s.Node.RoutedLayout().Present() {
@@ -63,7 +63,7 @@ func (s *Server) ShardOfEachLeader(yield func(shard int) bool) {
 	}
 }
 
-// identityOf returns a text in the facts of INFO that only the nodes of one replicated cluster share.
+// identityOf returns an ID from a server's INFO fields. Only nodes of the same replicated cluster share an ID.
 func identityOf(facts map[string]string) string {
 	if facts["replicated_role"] != "" {
 		return facts["master_replid"]
@@ -71,8 +71,8 @@ func identityOf(facts map[string]string) string {
 	return facts["run_id"]
 }
 
-// since returns a lower bound for the events after an earlier count. If a server is not in that, or its counter was reset, all of
-// its events count.
+// since returns a lower bound on the number of events since before. If a server is missing from before, or its counter
+// was reset, all of its events count.
 func (e counters) since(before counters) (most int64) {
 	for id, n := range e {
 		if n >= before[id] {
@@ -83,8 +83,8 @@ func (e counters) since(before counters) (most int64) {
 	return most
 }
 
-// missing returns an error if some of the keys or writes that the source has sent so far are not here. source has its keys if it
-// refuses writes, and is zero before.
+// checkComplete returns an error if any keys or writes that the source has sent so far are missing locally. source
+// holds the source's key counts once it has stopped running writes, and is zero before that.
 func (m *importing) missing(source importer.Count) error {
 	m.mu.Lock()
 	left, before := m.plan.Left(), m.before
@@ -102,20 +102,21 @@ func (m *importing) missing(source importer.Count) error {
 	return m.lost(source, now)
 }
 
-// Clients of this server may delete keys that an import has copied. FINISH therefore compares the keys of both sides. Their numbers alone
-// prove a loss only for keys without a deadline, because each side deletes expired keys at times of its own.
+// This server's clients may delete keys that an import has copied, so FINISH compares the two sides. Key counts alone
+// prove a loss only for keys without a TTL, because each side deletes expired keys on its own schedule.
 
-// flushCalls returns the calls of FLUSHALL and FLUSHDB in the facts of INFO commandstats.
+// flushCalls returns the number of FLUSHALL and FLUSHDB calls in the fields of INFO commandstats.
 func flushCalls(facts map[string]string) (sum int64) {
 	for _, name := range []string{"cmdstat_flushall", "cmdstat_flushdb"} {
 		calls, _, _ := strings.Cut(strings.TrimPrefix(facts[name], "calls="), ",")
-		n, _ := strconv.ParseInt(calls, 10, 64) // a command without calls has no line
+		n, _ := strconv.ParseInt(calls, 10, 64) // a command that was never called has no line
 		sum += n
 	}
 	return sum
 }
 
-// lost returns an error if keys of the source are missing here. The source refuses writes, and all earlier ones have taken effect here.
+// checkNoKeysLost returns an error if some of the source's keys are missing locally. It assumes that the source is
+// running no writes, and that all earlier ones have been applied.
 func (m *importing) lost(source importer.Count, now targetStats) error {
 	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
 	m.mu.Lock()
@@ -125,14 +126,16 @@ func (m *importing) lost(source importer.Count, now targetStats) error {
 	if now.keys.All < source.All && now.flushes.since(before.flushes) > flushes {
 		return errors.New("a client has flushed this server during the import: " + remedy)
 	}
-	if n := source.Lasting - now.keys.Lasting; n > 0 && len(m.srv.Node.Config().Origins) == 0 { // origins give keys a deadline
+	// The check is skipped with origins, because they give keys a TTL.
+	if n := source.Lasting - now.keys.Lasting; n > 0 && len(m.srv.Node.Config().Origins) == 0 {
 		return fmt.Errorf("%d or more keys of the source are missing here. If leaders have just changed, repeat FINISH. Otherwise a client "+
 			"has deleted them: %s", n, remedy)
 	}
 	return nil
 }
 
-// missingUsers returns the users of the source that this server lacks. If the source does not list them, only the user of the import is known.
+// missingUsers returns the source's users that do not exist on this server. If the source will not list its users, only
+// the one that the import authenticated as is checked.
 func (m *importing) missingUsers(c *sourceConn) (names []string) {
 	list, _ := c.Ask("ACL", "USERS")
 	for _, v := range list.List {
