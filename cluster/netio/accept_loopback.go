@@ -7,12 +7,12 @@ import (
 	"duva/cluster/netio/internal/accept"
 )
 
-// loopbacks has a second listener for each one on all addresses that has had to pause. It takes the connections to the
-// loopback address, so that the health check of a container does not wait in the backlog behind other hosts' clients.
-// A value is nil if there can be no such listener.
+// loopbacks maps each wildcard listener that has had to pause (see acceptPace) to a second listener on the loopback
+// address. This keeps a container's health check from waiting in the backlog behind clients from other hosts. The value
+// is nil if no second listener is possible.
 type loopbacks map[net.Listener]net.Listener
 
-// serveLoopback opens the second listener for l, unless it has tried that before.
+// serveLoopback opens the second listener for l, unless it has already tried to.
 func (s *Server) serveLoopback(l net.Listener, congested func() bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -37,7 +37,7 @@ func (s *Server) serveLoopback(l net.Listener, congested func() bool) {
 	s.accepting.Go(func() { s.accept(second, congested) })
 }
 
-// closeFor closes the second listeners of some listeners.
+// closeFor closes the loopback listeners that belong to listeners.
 func (all loopbacks) closeFor(listeners Listeners) {
 	for _, l := range listeners {
 		if second := all[l]; second != nil {

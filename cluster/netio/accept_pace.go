@@ -5,24 +5,26 @@ import (
 	"time"
 )
 
-// A request that backpressure delays stays in its socket, for which a container pays too. Clients that give up and
-// retry would leave ever more such sockets. So while these endanger the machine, the number of connections grows only
-// slowly. Further ones wait in the backlog of the listener, as they do with a busy Redis.
+// A request that is delayed by backpressure stays in its socket, whose memory is also charged to the container. Clients
+// that time out and retry would leave more and more such sockets behind. So while the node is congested, the number of
+// connections is allowed to grow only slowly. Additional connections wait in the listen backlog, as they do with a busy
+// Redis.
 const (
-	// spareConnections are accepted at once even then, for health checks and clients that connect for each request.
+	// spareConnections is how many additional connections are still accepted without delay, for health checks and for
+	// clients that connect for each request.
 	spareConnections = 64
 
-	// mostPauses limits the wait for each further connection, in units of acceptPause.
+	// maxPauses limits the delay for each connection beyond that, in units of acceptPause.
 	mostPauses = 10
 )
 
-// acceptPace decides whether one listener waits before its next connection.
+// acceptPace decides whether a listener must wait before it accepts the next connection.
 type acceptPace struct {
-	most   int64 // open connections; 0: the node is not congested
-	pauses int   // since the last connection
+	most   int64 // current limit on open connections, or 0 if the node is not congested
+	pauses int   // pauses since the last connection
 }
 
-// waits reports whether the listener has to pause, and then to ask again.
+// waits reports whether the listener must pause and then call waits again.
 func (p *acceptPace) waits(congested bool, open int64) bool {
 	switch {
 	case !congested:
@@ -40,7 +42,8 @@ func (p *acceptPace) waits(congested bool, open int64) bool {
 	return false
 }
 
-// paced returns a function that serves a connection, and returns when the listener may accept the next one.
+// paced returns a function that starts serving a connection, and then blocks until the listener may accept the next
+// one.
 func (s *Server) paced(l net.Listener, congested func() bool) func(net.Conn) {
 	var pace acceptPace
 	start := s.starter(l)

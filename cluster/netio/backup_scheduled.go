@@ -14,7 +14,7 @@ import (
 	"duva/config"
 )
 
-// startBackups starts the backups of the setting backup-to. The caller holds s.mu.
+// startBackups starts the scheduled backups configured by backup-to. The caller must hold s.mu.
 func (s *Server) startBackups() {
 	cfg := s.node.Config()
 	if cfg.Backup.To == "" || s.stopping.Load() {
@@ -58,8 +58,8 @@ func (b backupSource) Setup() backup.Setup {
 
 func (b backupSource) Report(state findings.Backups) { b.node.ReportBackups(state) }
 
-// FetchBackup puts the backup of the setting restore-from, if any, into the directory of a server without a log. It
-// does nothing if the directory has other keys.
+// FetchBackup downloads the backup configured by restore-from, if any, into the directory of a server without a
+// write-ahead log. It does nothing if the directory already has other data.
 func FetchBackup(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	return restore.Fetch(ctx, cfg, false, log)
 }

@@ -20,11 +20,11 @@ import (
 	"duva/config"
 )
 
-// A server may run, or be starting, at the addresses that Check tests. So Check listens only beside them: at a free
-// port of the same host, and at another file in the same directory.
+// A server may be running or starting on the addresses that Check tests. So Check never listens on those addresses
+// themselves. It listens on a free port of the same host, and on another file in the same directory.
 
-// checkPorts returns the reasons why a start could not open its TCP ports. A port in use is only a warning, because the
-// server that has it may be about to stop.
+// checkPorts returns the errors that startup would get when opening its TCP ports. A port that is in use is only a
+// warning, because the server that holds it may be about to stop.
 func checkPorts(cfg *config.Config) (faults []error) {
 	var peers []config.Endpoint
 	if cfg.Member() {
@@ -41,22 +41,22 @@ func checkPorts(cfg *config.Config) (faults []error) {
 	return c.faults
 }
 
-// portCheck follows a start through its addresses.
+// portCheck simulates startup, opening one address after another.
 type portCheck struct {
 	cfg    *config.Config
-	opened []opening // the addresses that the start would have by now
+	opened []opening // the addresses that startup would have opened so far
 	faults []error
 
 	serverRuns func() bool // whether a server answers on the client port
 }
 
-// opening is an address, and the setting with its port.
+// opening is an address, and the name of the setting that supplies its port.
 type opening struct {
 	setting string
 	at      netip.AddrPort
 }
 
-// add adds a fault, unless it is known already.
+// add records err, unless it is a duplicate.
 func (c *portCheck) add(fault error) {
 	if !slices.ContainsFunc(c.faults, func(known error) bool { return known.Error() == fault.Error() }) {
 		c.faults = append(c.faults, fault)
@@ -75,7 +75,8 @@ func (c *portCheck) try(setting string, endpoints []config.Endpoint) {
 	}
 }
 
-// open returns the error that a start would get for an address, and otherwise notes the address.
+// open returns the error that startup would get for an address. It also records the address, to detect conflicts with
+// later ones.
 func (c *portCheck) open(setting string, e config.Endpoint) error {
 	host, port, _ := net.SplitHostPort(e.Address)
 	if setting == "port" && e.TLS {
@@ -102,7 +103,7 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	c.opened = append(c.opened, opening{setting, at})
 	switch err := probe(e.Network, at); {
 	case errors.Is(err, errAddressInUse) && e.Optional:
-	case errors.Is(err, errAddressInUse) && c.cfg.Strict && c.serverRuns(): // a deployment checks before it restarts
+	case errors.Is(err, errAddressInUse) && c.cfg.Strict && c.serverRuns(): // a check before a restart
 		c.cfg.Notes = append(c.cfg.Notes, fmt.Sprintf("%s: %s is in use by the running server", setting, at))
 	case errors.Is(err, errAddressInUse):
 		const inUse = "%s: %s is in use; stop the program that is listening there before you start this server"
@@ -113,8 +114,8 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	return nil
 }
 
-// overlap reports whether the system refuses to listen on two addresses at once. Only Linux refuses a single address
-// beside all addresses.
+// overlap reports whether the OS would refuse to listen on both addresses at once. Only Linux treats a specific address
+// as conflicting with the wildcard address.
 func overlap(a, b netip.AddrPort) bool {
 	if a.Port() == 0 || a.Port() != b.Port() || a.Addr().Is4() != b.Addr().Is4() {
 		return false
@@ -122,18 +123,18 @@ func overlap(a, b netip.AddrPort) bool {
 	return a == b || runtime.GOOS == "linux" && (a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
-// probe binds a socket to an address, and closes it without listening. It returns the error of the system.
+// probe binds a socket to an address and closes it without listening. It returns the error from bind.
 func probe(network string, at netip.AddrPort) (result error) {
 	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		_ = c.Control(func(fd uintptr) { result = bindOnly(fd, at) })
-		return errors.ErrUnsupported // any error ends Listen here
+		return errors.ErrUnsupported // any error stops Listen before it listens
 	}}
 	lc.SetMultipathTCP(false)
 	_, _ = lc.Listen(context.Background(), network, at.String())
 	return result
 }
 
-// checkSocket returns the reason why a start could not open its Unix socket.
+// checkSocket returns the error that startup would get when opening its Unix socket.
 func checkSocket(cfg *config.Config) error {
 	path, limit := outbound.FileAddress(cfg.UnixSocket), len(syscall.RawSockaddrUnix{}.Path)
 	if len(path) >= limit {

@@ -7,19 +7,19 @@ import (
 	"duva/config"
 )
 
-// Do runs the command of --do on the server that runs with the same settings, and prints the reply. An error reply is
-// returned as an error. If another node leads the key, the command runs there.
+// Do sends the --do command to the server that is running with the same configuration, and prints the reply. An error
+// reply is returned as an error. If another node leads the key, the command is sent there.
 func Do(cfg *config.Config, out io.Writer) error { return admincli.Do(cfg, out) }
 
-// CLI is Do for the arguments and the environment of redis-cli.
+// CLI is like Do, but takes redis-cli's arguments and environment variables.
 func CLI(args, env []string, stdout, stderr io.Writer) error {
 	return admincli.CLI(args, env, stdout, stderr)
 }
 
-// HealthCheck sends a PING to the server that runs with the same settings: to its port, or else to its Unix socket, or
-// else to its TLS port. The error for a missing password counts as healthy, too.
+// HealthCheck sends a PING to the server that is running with the same configuration. It uses the first of these that
+// is configured: the plain port, the Unix socket, the TLS port. A NOAUTH error also counts as healthy.
 func HealthCheck(cfg *config.Config) error { return admincli.HealthCheck(cfg) }
 
-// Scale prepares a running cluster for the nodes of --scale-to, and prints its progress. After an error, no node may
-// be stopped, and Scale can be repeated.
+// Scale prepares a running cluster to consist of the nodes in --scale-to, and prints its progress. If it fails, no node
+// may be stopped yet, and it is safe to call again.
 func Scale(cfg *config.Config, out io.Writer) error { return admincli.Scale(cfg, out) }

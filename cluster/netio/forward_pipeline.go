@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	// pieceBytes is the size from which a line passes on the replies to a pipeline. It reads no more until it is asked.
+	// pieceBytes is how many reply bytes a line, the connection that forwards a client's commands, collects before it
+	// delivers them. It then reads no more until Receive is called.
 	pieceBytes = 64 << 10
 
 	// timePerCommand extends forwardTime for each command of a pipeline, because each may have to wait for an origin.
 	timePerCommand = 100 * time.Millisecond
 )
 
-// Send sends a pipeline with n replies, and reads their first piece into the memory of the commands.
+// Send sends a pipeline that has n replies, and reads the first chunk of replies into the commands buffer.
 func (l *line) Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error)) {
 	l.step(commands[:0], forwardTimeOf(commands), n, received, func(ctx context.Context) error {
 		err := l.connect(ctx, proto)
@@ -25,7 +26,7 @@ func (l *line) Send(proto int8, commands []byte, n int, received func(piece []by
 			return err
 		}
 		defer outbound.Interrupt(ctx, l.relay.conn)()
-		if err := l.relay.speak(proto); err != nil { // the client may have changed it since its WATCH
+		if err := l.relay.speak(proto); err != nil { // the client may have switched protocols since its WATCH
 			l.drop()
 			return err
 		}
@@ -35,12 +36,12 @@ func (l *line) Send(proto int8, commands []byte, n int, received func(piece []by
 	})
 }
 
-// Receive appends the next piece of the replies to a buffer.
+// Receive appends the next chunk of replies to buffer.
 func (l *line) Receive(buffer []byte, received func(piece []byte, sent bool, err error)) {
 	l.step(buffer, forwardTime, l.unread.Left, received, func(context.Context) error { return nil })
 }
 
-// step runs begin and then reads a piece of n replies, on a goroutine of its own.
+// step starts a goroutine that calls begin and then reads one chunk of the n outstanding replies.
 func (l *line) step(piece []byte, limit time.Duration, n int, received func([]byte, bool, error),
 	begin func(context.Context) error) {
 	p := l.peers
@@ -65,7 +66,8 @@ func (l *line) step(piece []byte, limit time.Duration, n int, received func([]by
 	})
 }
 
-// readPiece appends the next piece. After the last one the connection may serve other clients. The caller holds mu.
+// readPiece appends the next chunk of replies. After the last chunk, the connection is released for other clients. The
+// caller must hold l.mu.
 func (l *line) readPiece(ctx context.Context, piece []byte) (_ []byte, err error) {
 	if l.relay == nil {
 		return piece, net.ErrClosed

@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// lingerPeriod is the time between two looks at a socket whose client has yet to acknowledge replies.
+// lingerPeriod is the interval at which linger polls a socket that has unacknowledged replies.
 const lingerPeriod = 5 * time.Millisecond
 
-// linger waits until the client of a stopping server has received all replies, has hung up, or Shutdown has closed the
-// socket. If the socket were closed before, further input would cause a reset, which discards these replies.
+// linger waits, during shutdown, until the client has received all replies or hung up, or until Shutdown closes the
+// socket. If the socket were closed earlier, any further input would trigger a TCP reset, which would discard those
+// replies.
 func (c *conn) linger() {
 	tcp, ok := transport(c.nc).(*net.TCPConn)
 	if !ok {

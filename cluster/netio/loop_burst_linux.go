@@ -9,21 +9,22 @@ import (
 	"duva/cluster/node"
 )
 
-// bursts saves the two system calls that each command without a pipeline would cost. It is the memory with which a loop
-// reads the short commands of many clients with one system call, and writes their replies with another.
+// bursts holds the buffers with which a loop reads short commands from many clients in one system call, and writes
+// their replies in another. Otherwise every unpipelined command would cost two system calls.
 type bursts struct {
 	queue  burst.Queue
-	reads  [burst.Most]burst.Transfer // each gets a buffer of inputBytes when it is first needed
+	reads  [burst.Most]burst.Transfer // each gets a buffer of inputBytes on first use
 	writes [burst.Most]burst.Transfer // each keeps a buffer of at most twice burstReply
-	unread []burst.Transfer           // the reads that their clients have not taken yet, in the order of the events
-	unsent int                        // the number of writes that wait
+	unread []burst.Transfer           // completed reads not yet consumed, in event order
+	unsent int                        // number of queued writes
 }
 
-// burstReply is the length of the longest reply that waits for others. A longer one is written at once.
+// burstReply is the size of the largest reply that is queued to be written with others. A larger one is written
+// immediately.
 const burstReply = 4 << 10
 
-// readAhead reads the input of those clients whose events will begin with a read for a shared round. It takes at most
-// burst.Most events.
+// readAhead reads, in one burst, the input of the clients whose events will start with a read for a shared round.
+// events must have at most burst.Most elements.
 func (l *loop) readAhead(events []syscall.EpollEvent) {
 	b, n := &l.bursts, 0
 	for _, e := range events {
@@ -42,7 +43,7 @@ func (l *loop) readAhead(events []syscall.EpollEvent) {
 	b.queue.Read(b.unread)
 }
 
-// take returns the read that readAhead has done for a socket, or nil.
+// take returns the read that readAhead did for a socket, or nil.
 func (b *bursts) take(fd int) (t *burst.Transfer) {
 	if len(b.unread) > 0 && b.unread[0].FD == fd {
 		t, b.unread = &b.unread[0], b.unread[1:]
@@ -50,7 +51,8 @@ func (b *bursts) take(fd int) (t *burst.Transfer) {
 	return t
 }
 
-// receive reads once. If the client may share a round, the input is in memory of the loop, and else in its own buffer.
+// receive does one read. If the client may share a round, the input is in the loop's memory. Otherwise it is in the
+// client's own buffer.
 func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
 	m := &c.member
 	if t := l.bursts.take(m.seat.fd); t != nil && t.Errno != syscall.EINTR {
@@ -65,7 +67,8 @@ func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
 	return input[:n], shares, more, err
 }
 
-// readResult interprets the result of a read into a buffer with some room, and reports whether there may be more.
+// readResult interprets the result of a read into a buffer of room bytes, and reports whether more input may be
+// available.
 func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err error) {
 	switch {
 	case errno == syscall.EAGAIN:
@@ -78,7 +81,7 @@ func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err err
 	return n, n == room, nil
 }
 
-// share runs the shared rounds, and writes the replies of all that are complete.
+// share runs the shared rounds, and writes the replies of those that have completed.
 func (l *loop) share() {
 	l.sharing.Send()
 	for {
@@ -93,12 +96,12 @@ func (l *loop) share() {
 			l.output = nil
 		}
 		c := l.conns[fd]
-		if c == nil { // after a panic
+		if c == nil { // possible after a panic
 			continue
 		}
 		c.member.shares = false
 		if outcome == node.Alone {
-			l.writeReplies() // the command may take long
+			l.writeReplies() // flush first, because the command may be slow
 			l.step(c, turn.Done)
 			continue
 		}
@@ -106,7 +109,7 @@ func (l *loop) share() {
 	}
 }
 
-// reply writes the reply of a shared round, or leaves a copy for writeReplies.
+// reply writes a client's reply from a shared round, or queues a copy for writeReplies.
 func (l *loop) reply(c *conn, out []byte) {
 	switch {
 	case c.member.sealed != nil:
@@ -123,7 +126,7 @@ func (l *loop) reply(c *conn, out []byte) {
 	}
 }
 
-// queue leaves a copy of a client's output for writeReplies. If there is no room, it first writes that of the others.
+// queue copies a client's output for writeReplies. If the queue is full, it flushes it first.
 func (l *loop) queue(c *conn, out []byte) {
 	b := &l.bursts
 	if b.unsent == burst.Most {
@@ -134,7 +137,7 @@ func (l *loop) queue(c *conn, out []byte) {
 	b.unsent++
 }
 
-// writeReplies writes the replies that wait, and reports whether there were any.
+// writeReplies writes the queued replies, and reports whether there were any.
 func (l *loop) writeReplies() bool {
 	b := &l.bursts
 	all := b.writes[:b.unsent]
@@ -148,16 +151,16 @@ func (l *loop) writeReplies() bool {
 	return len(all) > 0
 }
 
-// written says how a client continues after the write of its reply.
+// written handles the result of writing a client's reply, and returns the client's next event.
 func (l *loop) written(c *conn, out []byte, n int, errno syscall.Errno) turn.Event {
 	switch errno {
 	case 0:
 		c.client.Written(n)
-	case syscall.EIO: // the client may or may not have the reply
+	case syscall.EIO: // the client may or may not have received the reply
 		c.err = errno
 		return turn.Ended
 	default:
-		n = 0 // probably the socket is full; any other error occurs again
+		n = 0 // the socket is probably full; any other error will recur on the next write
 	}
 	if n < len(out) {
 		c.out.get().Raw(out[n:])

@@ -2,18 +2,18 @@ package netio
 
 import "syscall"
 
-// longTurnBytes limits the long replies that a loop writes to one client in a turn. A client with more gets a
-// goroutine, so that it does not delay the others.
+// longTurnBytes limits how many bytes of long replies a loop writes to one client per turn. A client that needs more is
+// moved to a goroutine, so that it does not delay the others.
 const longTurnBytes = 2 << 20
 
-// sendLong writes the output that has interrupted Emit, and subtracts its length from budget. It reports whether the
-// loop may emit the rest of the round.
+// sendLong writes the output that made Emit pause, and subtracts its length from budget. It reports whether the loop
+// may emit the rest of the round.
 func (c *conn) sendLong(budget *int) bool {
 	*budget -= c.out.reply.Len()
 	return *budget >= 0 && c.member.sealed == nil && c.client.Complete() && c.send()
 }
 
-// tryParts is try for a reply that refers to large values.
+// tryParts implements try for a reply that references large values instead of copying them.
 func (o *output) tryParts(fd uintptr) (all bool) {
 	for o.sent < o.reply.Len() {
 		var room [16][]byte

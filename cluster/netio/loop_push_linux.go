@@ -6,12 +6,14 @@ import (
 	"duva/cluster/netio/turn"
 )
 
-// This file serves the subscribers and the blocked clients of a loop. Their messages gather in their inboxes, so each
-// gets one write in a turn. The replies to the commands that have caused the messages leave behind them:
+// This file serves a loop's subscribers and blocked clients. Messages for them accumulate in their inboxes, so each
+// client needs only one write per turn. The replies to the commands that caused the messages are written after the
+// messages:
 //
 //	run PUBLISH and RPUSH, hold their replies --> write the messages --> write the held replies
 
-// tell writes the messages of the node, and ends the connection if the node has cut off the client or the server stops.
+// tell writes the messages in a client's inbox. It ends the connection if the node has disconnected the client, or the
+// server is stopping.
 func (l *loop) tell(c *conn) turn.Event {
 	l.told++
 	c.member.buffers = true
@@ -31,19 +33,20 @@ func (l *loop) tell(c *conn) turn.Event {
 		return turn.Ended
 	case !c.client.Resume(false):
 		return l.sendSoon(c)
-	case !c.send(): // at once, because the commands behind the blocking one may take long
+	case !c.send(): // send now, because the commands after the blocking one may be slow
 		return turn.Special
 	}
 	return turn.Resumed
 }
 
 const (
-	manyCalled   = 64 // clients, whose writes take longer than all pauses of gather
-	gatherPauses = 4  // after so many the messages leave, even if further ones keep arriving
+	manyCalled   = 64 // writing to this many clients takes longer than all of gather's pauses
+	gatherPauses = 4  // after this many pauses, messages are sent even if more keep arriving
 )
 
-// gather waits for further publishers if the turn has caused messages to many clients, so that all share the writes.
-// It ends after the first pause without a message, and returns the number of clients that it has served.
+// gather waits briefly for more publishers if this turn produced messages for many clients, so that their messages
+// share the same writes. It stops after the first pause that brings no message, and returns the number of clients that
+// it served.
 func (l *loop) gather() (clients int) {
 	woken := l.woken
 	for range gatherPauses {
@@ -52,22 +55,22 @@ func (l *loop) gather() (clients int) {
 			break
 		}
 		woken = now
-		l.sharing.Send() // later commands need a later time
+		l.sharing.Send() // commands that arrive after the pause need a newer timestamp
 		l.pause()
 		clients += l.serve(l.events[:pollFD(l.poll, l.events[:])])
 	}
 	return clients
 }
 
-// called returns the number of clients that the node has called.
+// called returns the number of clients that the node has asked the loop to attend to.
 func (l *loop) called() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.calls)
 }
 
-// watch replaces a read while the client is blocked: see conn.left. A client that has only closed its sending side
-// still gets a reply that is in its inbox.
+// watch checks a blocked client for a hangup instead of reading from it (see conn.left). A client that has only
+// half-closed the connection still gets a reply that is already in its inbox.
 func (l *loop) watch(c *conn) turn.Event {
 	if hungUp(uintptr(c.member.seat.fd)) && !c.client.Called() {
 		c.err = io.EOF
@@ -76,8 +79,8 @@ func (l *loop) watch(c *conn) turn.Event {
 	return turn.Deferred
 }
 
-// hold keeps the replies of a client until the end of the turn if messages may have to precede them, and reports
-// whether it does. Beyond turnEvents clients it keeps no more.
+// hold defers a client's replies to the end of the turn if messages may have to be written first, and reports whether
+// it did. It holds the replies of at most turnEvents clients.
 func (l *loop) hold(c *conn) bool {
 	if l.srv.node.Woken() == l.woken || len(l.held) == turnEvents || c.out.reply == nil || c.out.reply.Len() == 0 ||
 		c.client.Closing() || c.client.Sync().Asked {
@@ -87,7 +90,7 @@ func (l *loop) hold(c *conn) bool {
 	return true
 }
 
-// writeHeld writes the replies that hold has kept.
+// writeHeld writes the replies that hold deferred.
 func (l *loop) writeHeld() {
 	for _, c := range l.held {
 		l.step(c, l.sendSoon(c))
@@ -97,7 +100,7 @@ func (l *loop) writeHeld() {
 	l.writeReplies()
 }
 
-// sendSoon writes the output of a client, or leaves it for writeReplies.
+// sendSoon writes a client's output, or queues it for writeReplies.
 func (l *loop) sendSoon(c *conn) turn.Event {
 	switch out := c.out.reply; {
 	case out.Len() > 0 && out.Len() <= burstReply && !out.HasParts() && c.member.sealed == nil:

@@ -11,10 +11,11 @@ import (
 	"duva/config"
 )
 
-// NextSettings returns the value for node.Ports. cfg has the settings that the program has loaded from args and env.
-// Call it before the process changes its directory or its user.
+// NextSettings returns the function for node.Ports.NextSettings, which loads the configuration that a restart would
+// use. cfg is the configuration that was loaded from args and env. Call NextSettings before the process changes its
+// working directory or user.
 func NextSettings(cfg *config.Config, args, env []string) func() (*config.Config, error) {
-	dir, _ := os.Getwd() // without one, the start has found no file by a relative name
+	dir, _ := os.Getwd() // if this fails, startup cannot have read any file by a relative path
 	uid := os.Getuid()
 	absolute := func(name string) string {
 		if filepath.IsAbs(name) {
@@ -22,7 +23,8 @@ func NextSettings(cfg *config.Config, args, env []string) func() (*config.Config
 		}
 		return filepath.Join(dir, name)
 	}
-	// onlyAtStart reports whether an error is that of a pipe, or of a right that the process has given up.
+	// onlyAtStart reports whether err means that a file was readable only at startup, because it is a pipe or the
+	// process has since dropped privileges.
 	onlyAtStart := func(err error) bool {
 		return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) && os.Getuid() != uid
 	}

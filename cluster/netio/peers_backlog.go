@@ -2,7 +2,7 @@ package netio
 
 import "time"
 
-// harmlessBacklog is the size of the pub/sub messages that may always wait for a node. Beyond it, see shedBacklog.
+// harmlessBacklog is how many bytes of pub/sub messages may always be queued for a node. Beyond that, see shedBacklog.
 const harmlessBacklog = 4 << 20
 
 // stalledWrite is how long a write must have been blocked before its node counts as stalled. It is short, because busy
@@ -16,9 +16,9 @@ const (
 	largeFrameFactor = 10
 )
 
-// shedBacklog closes the connection and discards all that waits for it, if pub/sub messages pile up for a stalled node
-// while this process is running out of memory. That node will notice the gap and disconnect its subscribers, as it does
-// after unackedTime. Dropping only new messages would cause the same gap, but free nothing. The caller holds mu.
+// shedBacklog closes the connection and discards its queue if pub/sub messages pile up for a stalled node while this
+// process is running out of memory. That node will notice the gap and disconnect its subscribers, as it does after
+// unackedTime. Dropping only new messages would cause the same gap, but free nothing. The caller holds mu.
 func (o *outlet) shedBacklog() {
 	p := o.link.peers
 	if o.waiting.broadcasts <= harmlessBacklog || p.Exhausted == nil || !p.Exhausted() {

@@ -10,10 +10,10 @@ import (
 	"duva/cluster/peer"
 )
 
-// On a connection that is used in one direction, TCP acknowledges each write with a packet of its own, which costs
-// nearly as much as the write. So of two nodes, the one with the higher id sends its Raft frames back on the connection
-// Data of the other. They may overtake each other when that connection opens or ends, which Raft allows. All other
-// frames depend on their order, and stay on the sender's own connections.
+// When a connection is used in only one direction, TCP acknowledges each write with a separate packet, which costs
+// nearly as much as the write. So in each pair of nodes, the one with the higher ID sends its Raft frames back over the
+// other's Data connection. Frames may be reordered when that connection opens or closes, which Raft tolerates. All
+// other frames must stay in order, so they always use the sender's own connections.
 
 // duplex reports whether a connection carries frames in both directions.
 func duplex(conn net.Conn, purpose peer.Purpose, dialler, acceptor peer.Identity) bool {
@@ -22,7 +22,7 @@ func duplex(conn net.Conn, purpose peer.Purpose, dialler, acceptor peer.Identity
 		bytes.Compare(dialler.Node[:], acceptor.Node[:]) < 0
 }
 
-// outletFor returns the outlet for a kind of frames.
+// outletFor returns the outlet that sends frames of this kind.
 func (l *link) outletFor(kind peer.Kind) *outlet {
 	back := l.back.Load()
 	if back != nil && (kind == peer.RaftData || kind == peer.Bundle || kind == peer.RollCall) {
@@ -31,8 +31,8 @@ func (l *link) outletFor(kind peer.Kind) *outlet {
 	return l.outlet(kind.Purpose())
 }
 
-// offerBack lets the link to the dialler send on the connection, as soon as there is such a link. The caller calls end
-// when the connection has ended.
+// offerBack makes an incoming connection available for sending to the node that dialed it, as soon as there is a link
+// to that node. The caller must call end when the connection closes.
 func (in *incoming) offerBack() (end func()) {
 	p := in.peers
 	p.mu.Lock()
@@ -42,7 +42,8 @@ func (in *incoming) offerBack() (end func()) {
 	return end
 }
 
-// takeOffer begins to send on the connection, if it is offered and its dialler has a link. The caller holds Peers.mu.
+// takeOffer starts sending on the connection, if it has been offered and there is a link to the dialing node. The
+// caller must hold Peers.mu.
 func (in *incoming) takeOffer() {
 	open := in.offer
 	if open == nil || !in.member {
@@ -61,16 +62,16 @@ func (in *incoming) takeOffer() {
 	p.wg.Go(func() {
 		defer context.AfterFunc(open, o.stop)()
 		defer context.AfterFunc(l.running, o.stop)()
-		_ = o.writeAll(in.conn) // the dialler reports the end
+		_ = o.writeAll(in.conn) // the dialing node reports the disconnect
 		l.back.CompareAndSwap(o, nil)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		in.end() // a frame may be incomplete
+		in.end() // a frame may have been partially written
 	})
 }
 
-// receiveBack passes the frames that return on an outgoing connection to the node, until the connection ends. Their
-// sender is admitted and dismissed like one that has dialled.
+// receiveBack delivers the frames that come back over an outgoing connection to the node, until the connection closes.
+// The sender is admitted and removed as if it had dialed this node.
 func (p *Peers) receiveBack(conn net.Conn, input *peer.Input, from peer.Identity, first peer.Frame) error {
 	in := &incoming{peers: p, conn: conn, stream: conn, purpose: peer.Data, peer: from, since: time.Now(), back: true}
 	in.plain.Store(true)
@@ -87,14 +88,16 @@ func (p *Peers) receiveBack(conn net.Conn, input *peer.Input, from peer.Identity
 	if refusal != nil {
 		return refusal
 	}
-	if peer.DoorOf(p.handler).Encrypted || p.handler.Self().Repl != from.Repl { // Keep has not seen the connection
+	// Keep has not seen this connection, so check it here.
+	if peer.DoorOf(p.handler).Encrypted || p.handler.Self().Repl != from.Repl {
 		return net.ErrClosed
 	}
 	in.arrived = append(in.arrived, first)
 	return in.receive(input)
 }
 
-// hangUp closes an outgoing connection. Close alone would wait for ever for a loop that reads it.
+// hangUp closes an outgoing connection. It shuts down the read side first, because Close would block forever while a
+// loop is reading the connection.
 func hangUp(conn net.Conn) {
 	tcp, plain := conn.(*net.TCPConn)
 	if plain {

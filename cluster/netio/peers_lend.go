@@ -14,14 +14,15 @@ func (p *Peers) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte) {
 	p.QueueWithHead(to, head, parts)
 }
 
-// QueueWithHead is QueueParts for a caller that has the result of peer.HeadOfParts.
+// QueueWithHead is like QueueParts, for a caller that has already called peer.HeadOfParts.
 func (p *Peers) QueueWithHead(to raft.NodeID, head [peer.HeadBytes]byte, parts [][]byte) {
 	if l := (*p.links.Load())[to]; l != nil {
 		l.outletFor(peer.Kind(head[peer.HeadBytes-1])).addParts(head, parts)
 	}
 }
 
-// addParts is add for a body in parts. It writes at once if it can, and copies only what the socket has not taken.
+// addParts is like add, for a body that consists of several parts. It writes immediately if it can, and copies only
+// what the socket did not accept.
 func (o *outlet) addParts(head [peer.HeadBytes]byte, parts [][]byte) {
 	length := 0
 	for _, p := range parts {
@@ -35,7 +36,7 @@ func (o *outlet) addParts(head [peer.HeadBytes]byte, parts [][]byte) {
 	b.copy(head[:])
 	if o.asleep && haveRaw && o.conn != nil {
 		b.parts = append(b.parts, parts...)
-		_ = o.conn.Write(o.some) // the writing goroutine will get any error too
+		_ = o.conn.Write(o.some) // the writer goroutine will see any error too
 		own := max(0, len(b.parts)-len(parts))
 		parts = slices.Clone(b.parts[own:])
 		if b.parts = slices.Delete(b.parts, own, len(b.parts)); own == 0 {

@@ -7,27 +7,30 @@ import (
 	"duva/cluster/peer"
 )
 
-// The first loop of a server also reads the connections Data of the other nodes. So the answers of peers and the requests of clients meet in one
-// batch, and cause one write to each peer. The connections Beat keep their goroutines: a node does not lose its leaderships if its loop stalls.
+// A server's first event loop also reads the Data connections from other nodes. Peer responses and client requests then
+// end up in the same batch, which needs only one write per peer. Beat (heartbeat) connections keep their own
+// goroutines, so that a node does not lose leadership when its loop stalls.
 
-// guest is an incoming connection in a loop. Its goroutine waits meanwhile.
+// guest is an incoming peer connection that a loop is reading. The connection's goroutine is blocked in the meantime.
 type guest struct {
 	in    *incoming
 	input *peer.Input
 	fd    int
-	left  chan error // has room for one value: the reason for the end of the connection, or nil if its goroutine has to continue
+	// left has capacity 1. It receives the error that ended the connection, or nil if the goroutine must resume
+	// reading.
+	left chan error
 }
 
 const (
-	// loopedFrame is the length of the longest frame that a loop reads. A longer one would keep it from its clients.
+	// loopedFrame is the size of the largest frame that a loop reads. A larger one would delay the loop's clients.
 	loopedFrame = 2 << 20
 
-	// guestReads is the number of reads from a peer after which the loop serves its clients first.
+	// guestReads is the maximum number of reads from one peer before the loop serves its clients again.
 	guestReads = 8
 )
 
-// visit lets a loop read the connection, if that is possible now. It returns the reason for the end of the connection, or nil if the caller has
-// to continue.
+// visit lets a loop read the connection, if one is available, and blocks while it does. It returns the error that ended
+// the connection, or nil if the caller must resume reading.
 func (in *incoming) visit(raw syscall.RawConn, input *peer.Input) (err error) {
 	l := in.peers.server.Load().loops.first()
 	if l == nil {
@@ -76,7 +79,8 @@ func (l *loop) dismiss(g *guest, end error) {
 	g.left <- end
 }
 
-// hear passes the frames of a peer to the node. If the connection has ended, its goroutine reads the rest.
+// hear reads a peer's frames and delivers them to the node. If the peer has hung up, the connection's goroutine reads
+// the rest.
 func (l *loop) hear(g *guest, events uint32) {
 	for range guestReads {
 		if events != syscall.EPOLLIN || g.input.Awaited() > loopedFrame {
@@ -90,10 +94,11 @@ func (l *loop) hear(g *guest, events uint32) {
 			return
 		}
 	}
-	_ = syscall.EpollCtl(l.poll, syscall.EPOLL_CTL_MOD, g.fd, &syscall.EpollEvent{Events: edges, Fd: int32(g.fd)}) // reports the rest again
+	// Re-arm the edge-triggered event, so that epoll reports the remaining input.
+	_ = syscall.EpollCtl(l.poll, syscall.EPOLL_CTL_MOD, g.fd, &syscall.EpollEvent{Events: edges, Fd: int32(g.fd)})
 }
 
-// read reads once, and reports whether there may be more.
+// read does one read, and reports whether more input may be available.
 func (g *guest) read() (more bool, err error) {
 	n, more, err := readSome(g.fd, g.input.Room())
 	if n == 0 {

@@ -17,7 +17,8 @@ import (
 	"duva/config"
 )
 
-// The cluster port takes connections with and without TLS, so that a running cluster can change from one to the other node by node:
+// The cluster port accepts both TLS and plain connections, so that a running cluster can switch between them one node
+// at a time:
 //
 //	node                       dials                             accepts
 //	without certificates       without TLS                       no TLS
@@ -25,13 +26,14 @@ import (
 //	with tls-cluster           with TLS, or else without         both
 //	with peer.Door.Encrypted   with TLS                          only TLS
 
-// peerListener is a listener for other nodes, with the certificates of this node.
+// peerListener is a listener for other nodes, together with this node's certificates.
 type peerListener struct {
 	net.Listener
 	keys *keys
 }
 
-// peerKeys returns the certificates for connections between nodes, or nil if this node has none. They must be usable if tls-cluster is set.
+// peerKeys returns the certificates for connections between nodes, or nil if this node has none. With tls-cluster,
+// missing or unusable certificates are an error.
 func peerKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	var k *keys
 	err := errors.New("want tls-cert-file, tls-key-file and tls-ca-cert-file")
@@ -50,20 +52,21 @@ func peerKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	return k, nil
 }
 
-// forNode returns the settings for a connection to or from another node. Both ends present the certificate that they also show to clients.
+// forNode returns the TLS configuration for a connection to or from another node. Each end presents the same
+// certificate as it does to clients.
 func (m *material) forNode() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,
 		Certificates:         []tls.Certificate{m.pair},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &m.pair, nil },
 		ClientAuth:           tls.RequireAnyClientCert,
-		InsecureSkipVerify:   true, // VerifyConnection takes its place
+		InsecureSkipVerify:   true, // VerifyConnection verifies the peer instead
 		VerifyConnection:     func(s tls.ConnectionState) error { return m.verifyNode(s.PeerCertificates) },
 	}
 }
 
-// verifyNode returns an error unless the authority has signed a certificate for a server. One that is only for clients is not enough. As in
-// Redis, the names in the certificate do not matter, because addresses of nodes change.
+// verifyNode returns an error unless the CA signed the certificate for server use. A client-only certificate is not
+// enough. As in Redis, the names in the certificate are ignored, because node addresses change.
 func (m *material) verifyNode(chain []*x509.Certificate) error {
 	if len(chain) == 0 {
 		return errors.New("the other node has no certificate")
@@ -74,7 +77,7 @@ func (m *material) verifyNode(chain []*x509.Certificate) error {
 	return nil
 }
 
-// verifyOwn returns an error if a node with the same authority would refuse this node's certificate.
+// verifyOwn returns an error if a node that trusts the same CA would reject this node's certificate.
 func (m *material) verifyOwn() error {
 	chain, err := x509.ParseCertificates(slices.Concat(m.pair.Certificate...))
 	if err != nil {
@@ -99,7 +102,7 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 	opt.Encrypted = !opt.Encrypted
 	conn, in, who, again := p.dialOnce(ctx, address, opt)
 	if refusal, refused = errors.AsType[*peer.Refusal](again); refused && refusal.Reason == peer.Unencrypted {
-		return nil, nil, who, err // it says why TLS has failed
+		return nil, nil, who, err // the first error explains why TLS failed
 	}
 	return conn, in, who, again
 }
@@ -107,7 +110,8 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 var errTLS = errors.New("TLS handshake with the node failed: it needs tls-cert-file, tls-key-file and " +
 	"tls-ca-cert-file from the same CA")
 
-// tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
+// tlsFailure wraps an error from a handshake over TLS in errTLS, unless the other node gave a reason or merely timed
+// out.
 func tlsFailure(err error) error {
 	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, outbound.ErrNoAnswer) {
 		return err
@@ -115,9 +119,11 @@ func tlsFailure(err error) error {
 	return fmt.Errorf("%w (%v)", errTLS, err)
 }
 
-// open finds out from the first bytes whether the other node uses TLS, and sets stream. Without TLS, it puts these bytes into input.
+// open detects from the first bytes whether the other node uses TLS, and sets in.stream. For a plain connection, it
+// passes those bytes on to input.
 func (in *incoming) open(input *peer.Input) error {
-	// TLS begins with the type 22 and the version 3.x. The third byte of a hello is 0, because it is a part of its length.
+	// TLS starts with record type 22 and version 3.x. In a plain hello frame, the third byte is part of the length, and
+	// is always 0.
 	var first [3]byte
 	if _, err := io.ReadFull(in.conn, first[:]); err != nil {
 		return err
@@ -137,7 +143,7 @@ func (in *incoming) open(input *peer.Input) error {
 	return nil
 }
 
-// begun is a connection whose first bytes have been read already. Read returns them again.
+// begun is a connection whose first bytes have already been consumed. Read replays them.
 type begun struct {
 	*net.TCPConn
 	whole io.Reader

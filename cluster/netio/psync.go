@@ -20,18 +20,20 @@ import (
 //	-NOMASTERLINK <reason> CRLF                                      the replica tries again
 
 const (
-	// replicaSilence ends a link on which nothing arrives. Redis sends empty lines while it loads a dump.
+	// replicaTimeout is how long a replica may be silent before its link is closed. Redis sends empty lines while it
+	// loads a dump.
 	replicaSilence = time.Minute
 
-	// feedPause follows each write that has emptied the feed, so that one system call carries many commands.
+	// feedPause is the delay after each write that drains the feed, so that each system call carries many commands.
 	feedPause = 2 * time.Millisecond
 
-	// busyPause takes its place after a write of busyBytes, because a busy server can least afford to wake a replica.
+	// busyPause replaces feedPause after a write of at least busyBytes, because a busy server can least afford to wake
+	// a replica.
 	busyPause = 6 * time.Millisecond
 	busyBytes = 16 << 10
 
-	feedPiece   = 512 << 10 // bytes of one write at most
-	mostAckSize = 1 << 10   // a longer command of a replica ends its link
+	feedPiece   = 512 << 10 // maximum size of one write
+	mostAckSize = 1 << 10   // a longer command from a replica closes its link
 )
 
 var (
@@ -39,19 +41,20 @@ var (
 	errFeedStopped = errors.New("this server stops")
 )
 
-// replicaLink is the connection of a replica after PSYNC. Its goroutine writes, and another one reads.
+// replicaLink is a replica's connection after PSYNC. The connection's goroutine writes the feed, and a second one reads
+// acknowledgements.
 type replicaLink struct {
 	*conn
 	reader *feed.Reader
-	spool  *feedSpool // nil: the sync is partial
+	spool  *feedSpool // nil for a partial sync
 	woken  chan struct{}
-	acked  chan struct{} // signalled by each acknowledgement, and closed when the replica sends no more
+	acked  chan struct{} // signaled on each acknowledgement, and closed when the replica's input ends
 }
 
 // sendFeed serves a replica until its link ends.
 func (c *conn) sendFeed(ask node.Sync) {
 	l := &replicaLink{conn: c, woken: make(chan struct{}, 1), acked: make(chan struct{}, 1)}
-	c.out.of = nil // its input has no commands for the session
+	c.out.of = nil // the replica's input is no longer passed to the session
 	c.client.OnWake(l.interrupt)
 	c.srv.replicas.Add(1)
 	defer c.srv.replicas.Add(-1)
@@ -67,7 +70,8 @@ func (c *conn) sendFeed(ask node.Sync) {
 	c.srv.log.Info("Redis replica disconnected", "address", c.remote, "reason", err)
 }
 
-// interrupt is the function for node.Client.OnWake.
+// interrupt is the node.Client.OnWake callback. It wakes the writer, and aborts a blocked write if the client is being
+// disconnected.
 func (l *replicaLink) interrupt() {
 	outbound.Signal(l.woken)
 	if l.client.DisconnectReason() != "" {
@@ -75,7 +79,7 @@ func (l *replicaLink) interrupt() {
 	}
 }
 
-// serve returns the reason why the link has ended.
+// serve runs the link, and returns the error that ended it.
 func (l *replicaLink) serve(ask node.Sync) error {
 	l.reader = l.client.ResumeFeed()
 	full := l.reader == nil
@@ -88,14 +92,14 @@ func (l *replicaLink) serve(ask node.Sync) error {
 		l.out.write(fmt.Appendf(nil, "+CONTINUE %s\r\n", l.reader.History))
 	}
 	l.srv.log.Info("Redis replica connected", "address", l.remote, "full_sync", full, "offset", l.reader.From)
-	go func() { // ends with the connection
+	go func() { // exits when the connection closes
 		l.reader.Close(l.readAcks())
 		close(l.acked)
 	}()
 	return l.stream(full && ask.Marked)
 }
 
-// writeDump begins a full sync, and writes its dump.
+// writeDump starts a full sync and writes its dump.
 func (l *replicaLink) writeDump(to io.Writer) error {
 	dump := &announcedDump{link: l, to: to, attached: make(chan *feed.Reader, 1)}
 	return l.srv.copyParts(func(part func(node.CutPart, func())) bool {
@@ -103,8 +107,8 @@ func (l *replicaLink) writeDump(to io.Writer) error {
 	}, dump)
 }
 
-// announcedDump sends FULLRESYNC before the first part of a dump. While the dump passes through a file, it sends an
-// empty line for each further part, so that the replica keeps waiting.
+// announcedDump is a writer that sends FULLRESYNC before the first part of a dump. If the dump is staged in a file, it
+// also sends an empty line for each later part, so that the replica does not time out.
 type announcedDump struct {
 	link     *replicaLink
 	to       io.Writer
@@ -127,8 +131,8 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 	return d.to.Write(part)
 }
 
-// stream sends the feed. After a dump with a mark it first waits for an acknowledgement, because Redis looks for the
-// mark only at the end of its input.
+// stream sends the feed. After a dump that ends with a mark, it first waits for an acknowledgement, because Redis looks
+// for the mark only at the end of its input.
 func (l *replicaLink) stream(loading bool) error {
 	piece, wake := make([]byte, feedPiece), func() { outbound.Signal(l.woken) }
 	for loading && l.client.DisconnectReason() == "" {
@@ -145,7 +149,7 @@ func (l *replicaLink) stream(loading bool) error {
 	}
 	for l.client.DisconnectReason() == "" {
 		stopping := l.srv.stopping.Load()
-		last := stopping && l.srv.count.Load() <= l.srv.replicas.Load() // no client can write any more
+		last := stopping && l.srv.count.Load() <= l.srv.replicas.Load() // only replicas are left, so no more writes
 		n, err := l.reader.Read(piece, wake)
 		l.out.write(piece[:n])
 		switch {
@@ -167,7 +171,7 @@ func (l *replicaLink) stream(loading bool) error {
 	return cutOff(l.client.DisconnectReason())
 }
 
-// readAcks reads the input of the replica until an error. Like Redis, it answers nothing.
+// readAcks reads the replica's input until an error occurs. Like Redis, it never replies.
 func (l *replicaLink) readAcks() error {
 	var input resp.Parser
 	input.SetLimits(resp.Limits{MaxBulk: mostAckSize})

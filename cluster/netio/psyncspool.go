@@ -11,24 +11,25 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// feedSpool moves the feed to the disk until a replica has loaded its dump and caught up. Otherwise the writes during a
-// long full sync would exceed client-output-buffer-limit, and the sync would begin again for ever.
+// feedSpool buffers the feed on disk until a replica has loaded its dump and caught up. Otherwise the writes during a
+// long full sync would exceed client-output-buffer-limit, and the sync would restart forever.
 //
-// It takes half of the free space at most. Then further writes stay in the feed, where that limit applies.
+// It uses at most half of the available disk space. After that, new writes stay in the feed, where that limit applies.
 //
-// The files are encrypted with a key that only the spool knows, because a cluster in memory must leave no data on disk.
+// The files are encrypted with a key that only the spool knows, because an in-memory cluster must leave no data on
+// disk.
 type feedSpool struct {
 	queue  *importio.Spool
 	cancel context.CancelFunc
-	done   chan struct{} // closed when its goroutine has ended
-	rest   []byte        // the piece that the queue has refused; valid after done
+	done   chan struct{} // closed when the spool's goroutine exits
+	rest   []byte        // the chunk that the queue rejected; valid once done is closed
 	reveal cipher.Stream // decrypts the queue, and then rest
 }
 
-// assumedFree stands for the free bytes of a disk that does not tell them.
+// assumedFree is the free space assumed for a disk that does not report it.
 const assumedFree = 1 << 30
 
-// startSpool starts the feedSpool of a link. It owns the reader until stop.
+// startSpool starts the link's feedSpool, which owns l.reader until stop is called.
 func (l *replicaLink) startSpool() *feedSpool {
 	n := l.srv.node
 	fits := func(waiting int64) bool { return waiting < cmp.Or(n.DiskFree(), assumedFree) }
@@ -40,7 +41,7 @@ func (l *replicaLink) startSpool() *feedSpool {
 		defer close(s.done)
 		for piece := make([]byte, feedPiece); ctx.Err() == nil; {
 			read, err := l.reader.Read(piece, nil)
-			if err != nil { // the link gets the same error
+			if err != nil { // the link will get the same error
 				return
 			}
 			conceal.XORKeyStream(piece, piece[:read])
@@ -58,11 +59,11 @@ func (l *replicaLink) startSpool() *feedSpool {
 	return s
 }
 
-// oneTimeCiphers returns the two ends of a stream that is encrypted with a new key.
+// oneTimeCiphers returns a matching pair of stream ciphers with a fresh random key.
 func oneTimeCiphers() (conceal, reveal cipher.Stream) {
 	var key, counter [aes.BlockSize]byte
 	rand.Read(key[:])
-	block, _ := aes.NewCipher(key[:]) // only a key of a wrong length fails
+	block, _ := aes.NewCipher(key[:]) // fails only for an invalid key length
 	return cipher.NewCTR(block, counter[:]), cipher.NewCTR(block, counter[:])
 }
 
@@ -76,7 +77,7 @@ func (s *feedSpool) close() {
 	s.queue.Close()
 }
 
-// sendSpool sends all that the spool has taken from the reader, and closes it.
+// sendSpool sends everything that the spool has read from the feed, and then closes the spool.
 func (l *replicaLink) sendSpool(piece []byte) error {
 	s, to := l.spool, &syncOutput{out: &l.out}
 	defer s.close()

@@ -13,36 +13,41 @@ import (
 	"duva/cluster/node"
 )
 
-// readAhead takes a client's input while a write to the client blocks. Clients such as redis-py write a whole pipeline before they read a
-// reply. Without readAhead, both sides would wait for each other once the buffers of the sockets are full.
+// readAhead reads a client's input while a write to that client is blocked. Clients such as redis-py write an entire
+// pipeline before they read any reply. Without readAhead, the two sides would deadlock once the socket buffers are
+// full.
 //
-// The commands wait here and run later, so the server keeps input where Redis keeps replies, and runs no command for a client that does not
-// read. client-query-buffer-limit bounds the input. At that limit the client has fullWait to take the blocked write, or is disconnected.
+// The commands are buffered here and run later. So the server buffers input where Redis buffers replies, and runs no
+// commands for a client that is not reading. client-query-buffer-limit bounds the input. At that limit, the client must
+// accept the blocked write within fullWait, or it is disconnected.
 //
-// A goroutine of its own reads, from aheadAfter after begin until end. Meanwhile chunks and bytes belong to it.
+// A separate goroutine does the reading. It starts aheadAfter after beginAhead, stops at endAhead, and owns chunks and
+// bytes in between.
 type readAhead struct {
 	chunks [][]byte // input that the client's session has not received yet
 	bytes  int
 
-	timer   *time.Timer
-	source  net.Conn        // the connection
-	busy    syscall.RawConn // not nil: the driver has its lock for reading, so the goroutine has to read from a copy of the socket
+	timer  *time.Timer
+	source net.Conn // the client's connection
+	// if not nil, the driver holds its read lock, so the goroutine reads from a duplicate descriptor
+	busy    syscall.RawConn
 	copied  atomic.Pointer[os.File]
 	ending  atomic.Bool
-	wake    chan struct{} // ends the wait at the limit
+	wake    chan struct{} // interrupts awaitEnd
 	stopped chan struct{}
 }
 
 const (
-	aheadAfter = 10 * time.Millisecond // a client that reads its replies rarely blocks a write for so long
+	aheadAfter = 10 * time.Millisecond // a client that reads its replies rarely blocks a write this long
 	aheadChunk = 64 << 10
 	fullWait   = 2 * time.Second
 )
 
-// overfull is the reason for which the log says that a client was cut off.
+// overfull is the reason that is logged when a client is disconnected at the input limit.
 const overfull = "it sends more than client-query-buffer-limit before it reads its replies: let it send shorter pipelines, or raise the limit"
 
-// beginAhead is called before a write that may block. A client that has not given the password gets no memory.
+// beginAhead is called before a write that may block. It does nothing for an unauthenticated client, which must not be
+// able to make the server buffer input.
 func (c *conn) beginAhead() (begun bool) {
 	if c.stranger && c.client.Locked() {
 		return false
@@ -56,7 +61,7 @@ func (c *conn) beginAhead() (begun bool) {
 	return true
 }
 
-// needAhead returns c.ahead, which it makes at the first call.
+// needAhead returns c.ahead, creating it on first use.
 func (c *conn) needAhead() *readAhead {
 	if c.ahead == nil {
 		a := &readAhead{wake: make(chan struct{}, 1), stopped: make(chan struct{}, 1)}
@@ -70,7 +75,8 @@ func (c *conn) needAhead() *readAhead {
 	return c.ahead
 }
 
-// endAhead is called after the write. It may leave a deadline for reading behind, which wakes the driver once for nothing.
+// endAhead is called after the write. It may leave an expired read deadline behind, which causes one spurious wakeup of
+// the driver.
 func (c *conn) endAhead() {
 	a := c.ahead
 	if a.timer.Stop() {
@@ -83,27 +89,28 @@ func (c *conn) endAhead() {
 	outbound.Signal(a.wake)
 	_ = c.nc.SetReadDeadline(outbound.Past)
 	<-a.stopped
-	_ = c.nc.SetReadDeadline(outbound.Past) // the goroutine may have removed the deadline by which the node has woken the client
+	// the goroutine may have cleared a deadline that the node set to wake the client
+	_ = c.nc.SetReadDeadline(outbound.Past)
 	select {
 	case <-a.wake:
 	default:
 	}
 }
 
-// timedReader is a connection or a file.
+// timedReader is a reader with a deadline: either a connection or a file.
 type timedReader interface {
 	io.Reader
 	SetReadDeadline(time.Time) error
 }
 
-// read takes input until the write has ended. It ignores the end of the input and errors, which the driver meets again.
-// It calls arrived whenever it has input.
+// read buffers input until the write completes. It ignores EOF and errors, because the driver will see them too. It
+// calls arrived whenever it has input.
 func (a *readAhead) read(client *node.Client, arrived func()) {
 	var from timedReader = a.source
 	if a.busy != nil {
 		fd := duplicate(a.busy)
 		if fd < 0 {
-			return // too many open files: client-write-timeout ends the wait
+			return // too many open files; client-write-timeout will end the blocked write
 		}
 		f := os.NewFile(uintptr(fd), "")
 		defer f.Close()
@@ -115,7 +122,8 @@ func (a *readAhead) read(client *node.Client, arrived func()) {
 		if a.bytes > 0 {
 			arrived()
 		}
-		_ = from.SetReadDeadline(time.Time{}) // before the look at ending, because endAhead does both in the opposite order
+		// Clear the deadline before checking ending, because endAhead sets the two in the opposite order.
+		_ = from.SetReadDeadline(time.Time{})
 		if a.ending.Load() {
 			return
 		}
@@ -129,7 +137,7 @@ func (a *readAhead) read(client *node.Client, arrived func()) {
 	}
 }
 
-// fill reads once.
+// fill does one read into the last chunk.
 func (a *readAhead) fill(from io.Reader) error {
 	last := len(a.chunks) - 1
 	if last < 0 || len(a.chunks[last]) == cap(a.chunks[last]) {
@@ -141,7 +149,7 @@ func (a *readAhead) fill(from io.Reader) error {
 	return err
 }
 
-// awaitEnd disconnects a client that has reached the limit, unless it takes the blocked write soon.
+// awaitEnd disconnects a client that has reached the input limit, unless the blocked write completes within fullWait.
 func (a *readAhead) awaitEnd(client *node.Client) {
 	late := time.NewTimer(fullWait)
 	defer late.Stop()
@@ -153,13 +161,14 @@ func (a *readAhead) awaitEnd(client *node.Client) {
 }
 
 const (
-	watchedInput = 4 * aheadChunk // the limit of watchByReading; about as much as a socket holds
-	watchedChunk = 128            // its first buffer is small, because most clients send nothing while they wait
+	watchedInput = 4 * aheadChunk // most that watchByReading buffers; about the size of a socket buffer
+	watchedChunk = 128            // size of its first buffer; most clients send nothing while they wait
 )
 
-// watchByReading waits once for input while the client's command is postponed, and keeps that input for later. Not all
-// systems report the end of a connection behind unread input, and a TLS client sends a record before it closes. At
-// watchedInput, further input stays in the socket, and conn.left watches that.
+// watchByReading does one blocking read while the client's command is postponed, and buffers the input for later.
+// Reading is necessary to detect a hangup, because not all systems report one while there is unread input, and a TLS
+// client sends a record before it closes. Once watchedInput bytes are buffered, further input stays in the socket, and
+// conn.left watches for the hangup.
 func (c *conn) watchByReading(raw syscall.RawConn) error {
 	c.rest()
 	a := c.needAhead()
@@ -174,18 +183,18 @@ func (c *conn) watchByReading(raw syscall.RawConn) error {
 	return err
 }
 
-// hasAhead reports whether input has been read ahead that the client can run now.
+// hasAhead reports whether there is buffered input that the client can run now.
 func (c *conn) hasAhead() bool {
 	return c.ahead != nil && c.ahead.bytes > 0 && !c.done && !c.client.Postponed()
 }
 
-// feedAhead passes the next part of the input that has been read ahead to the client.
+// feedAhead passes the next chunk of buffered input to the client.
 func (c *conn) feedAhead() {
 	c.client.Filled(c.takeAhead(c.client.Buffer()))
 	c.client.ReadOn(c)
 }
 
-// takeAhead moves the first bytes that have been read ahead to a buffer, and returns their number.
+// takeAhead moves the oldest buffered input into buffer, and returns the number of bytes.
 func (c *conn) takeAhead(buffer []byte) int {
 	a := c.ahead
 	n := copy(buffer, a.chunks[0])
@@ -196,7 +205,7 @@ func (c *conn) takeAhead(buffer []byte) int {
 	return n
 }
 
-// dropAhead frees the memory for reading ahead if it has no input.
+// dropAhead frees the read-ahead buffers if they are empty.
 func (c *conn) dropAhead() {
 	if a := c.ahead; a != nil && a.bytes == 0 {
 		a.chunks = nil

@@ -6,15 +6,16 @@ import (
 	"duva/config"
 )
 
-// Recovery has what a server needs to restore a backup, and to add the users and settings to its own backups.
+// Recovery holds what a server needs to restore a backup, and to include users and settings in its own backups.
 type Recovery struct {
-	Config  *config.Config  // with which the node has started
-	Users   *acl.Users      // those of Config
-	Cluster restore.Cluster // nil: the server is standalone
-	Due     <-chan struct{} // gets a value when this node has to restore its cluster
+	Config  *config.Config  // the configuration at startup
+	Users   *acl.Users      // the users that Config defines
+	Cluster restore.Cluster // nil for a standalone server
+	Due     <-chan struct{} // signaled when this node must restore its cluster
 }
 
-// Recover lets the server restore the backup with which it or its cluster begins, if any. Call it before Serve.
+// Recover lets the server restore the backup, if any, from which it or its cluster is initialized. Call it before
+// Serve.
 func (s *Server) Recover(r Recovery) error {
 	s.restorer = &restore.Restorer{Server: s.imports, Config: r.Config, Users: r.Users, Cluster: r.Cluster}
 	if r.Cluster == nil {

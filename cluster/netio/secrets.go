@@ -6,8 +6,8 @@ import (
 	"duva/config"
 )
 
-// followSecrets puts changes of the files with the password, the cluster's secret and the certificates in force, until
-// Shutdown. cfg has the settings of the start.
+// followSecrets polls the password, cluster secret and certificate files, and applies any changes, until Shutdown. cfg
+// is the configuration at startup.
 func (s *Server) followSecrets(cfg *config.Config) {
 	known := secrets.Known{Password: cfg.RequirePass}
 	for outbound.Sleep(s.running, secrets.Period) {
@@ -29,7 +29,7 @@ func (s *Server) followSecrets(cfg *config.Config) {
 	}
 }
 
-// laterSecrets returns the value for peer.Options.
+// laterSecrets returns the cluster secrets read since startup, for peer.Options.LaterSecrets.
 func (p *Peers) laterSecrets() [][]byte {
 	later := p.later.Load()
 	if later == nil {

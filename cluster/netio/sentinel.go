@@ -16,15 +16,16 @@ import (
 	"duva/resp"
 )
 
-// Limits of a connection to the sentinel-port, whose clients have given no password. A connection that exceeds one is closed.
+// Limits for connections to sentinel-port, whose clients are unauthenticated. A connection that exceeds any of them is
+// closed.
 const (
-	sentinelWord    = 1 << 10  // bytes of an argument
-	sentinelCommand = 16 << 10 // bytes of an unfinished command
-	sentinelBacklog = 64       // messages that wait for the client
+	sentinelWord    = 1 << 10  // bytes per argument
+	sentinelCommand = 16 << 10 // bytes in an incomplete command
+	sentinelBacklog = 64       // messages queued for the client
 	sentinelStall   = 10 * time.Second
 )
 
-// Sentinel serves the port of the setting sentinel-port. It implements cluster.SentinelPort.
+// Sentinel serves sentinel-port. It implements cluster.SentinelPort.
 type Sentinel struct {
 	listeners Listeners
 	log       *slog.Logger
@@ -38,16 +39,17 @@ type Sentinel struct {
 	closed bool
 }
 
-// sentinelConn is a connection to the sentinel-port. One goroutine reads its commands, and another one writes its messages.
+// sentinelConn is a connection to sentinel-port. One goroutine reads and answers its commands, and another writes its
+// pub/sub messages.
 type sentinelConn struct {
 	nc       net.Conn
 	messages chan sentinelMessage
 
-	mu      sync.Mutex // is held until the output of a step of the session is written, so replies and messages stay in order
+	mu      sync.Mutex // held until each step's output is written, so that replies and messages stay in order
 	session sentinel.Session
 }
 
-// ListenSentinel opens the sentinel-port. If the settings have none, the result serves nobody.
+// ListenSentinel opens sentinel-port. If none is configured, the returned Sentinel has no listeners.
 func ListenSentinel(cfg *config.Config, log *slog.Logger) (*Sentinel, error) {
 	ls, err := openAll(cfg.SentinelEndpoints(), cfg, log)
 	if err != nil {
@@ -56,7 +58,7 @@ func ListenSentinel(cfg *config.Config, log *slog.Logger) (*Sentinel, error) {
 	return &Sentinel{listeners: ls, log: log, conns: map[*sentinelConn]struct{}{}}, nil
 }
 
-// Show replaces the view from which the port answers.
+// Show replaces the cluster view that replies are based on.
 func (s *Sentinel) Show(v *view.View) { s.view.Store(v) }
 
 type sentinelMessage struct {
@@ -64,7 +66,7 @@ type sentinelMessage struct {
 	text    []byte
 }
 
-// Switched is Announce for view.SwitchChannel.
+// Switched announces a message on view.SwitchChannel.
 func (s *Sentinel) Switched(message []byte) { s.Announce(view.SwitchChannel, message) }
 
 // Announce passes a message to all connections.
@@ -74,13 +76,13 @@ func (s *Sentinel) Announce(channel string, message []byte) {
 	for c := range s.conns {
 		select {
 		case c.messages <- sentinelMessage{channel, message}:
-		default: // its client asks for the master again when it has reconnected
+		default: // the queue is full; the client will ask for the master again after reconnecting
 			_ = transport(c.nc).Close()
 		}
 	}
 }
 
-// Start begins to accept connections. Call Show first. The node decides who may connect.
+// Start starts accepting connections. Call Show first. n decides which clients may connect.
 func (s *Sentinel) Start(n *node.Node) {
 	s.listeners.follow(n)
 	failed := func(err error) {
@@ -94,7 +96,8 @@ func (s *Sentinel) Start(n *node.Node) {
 	}
 }
 
-// admit serves a new connection, or refuses it. The port has a quarter of maxclients, so that it leaves file descriptors for the others.
+// admit serves or rejects a new connection. The port is limited to a quarter of maxclients, to leave file descriptors
+// for the other ports.
 func (s *Sentinel) admit(n *node.Node, nc net.Conn) {
 	refusal := n.Admit(nc.RemoteAddr().String())
 	if refusal == "" && !s.enter(nc, max(16, cmp.Or(n.Config().MaxClients, 40_000)/4)) {
@@ -105,7 +108,7 @@ func (s *Sentinel) admit(n *node.Node, nc net.Conn) {
 	}
 }
 
-// enter starts the goroutines of a connection. It returns false if the port has most connections already, or is closed.
+// enter starts a connection's goroutines. It returns false if the port already has limit connections, or is closed.
 func (s *Sentinel) enter(nc net.Conn, most int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,7 +134,7 @@ func (s *Sentinel) enter(nc net.Conn, most int) bool {
 	return true
 }
 
-// read runs the commands of a connection until it ends.
+// read runs a connection's commands until it closes.
 func (s *Sentinel) read(c *sentinelConn) {
 	var in resp.Parser
 	in.SetLimits(resp.Limits{MaxBulk: sentinelWord})
@@ -152,7 +155,7 @@ func (s *Sentinel) read(c *sentinelConn) {
 	}
 }
 
-// step writes the output of a call of the session, and reports whether the connection stays open.
+// step runs call under c.mu and writes its output. It reports whether the connection stays open.
 func (c *sentinelConn) step(call func(*resp.Reply)) (open bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// The errors of sockets that get an explanation. Windows has other numbers for them.
+// The socket errors that get a helpful message. Windows uses different numbers for them.
 const (
 	errAddressInUse  = syscall.EADDRINUSE
 	errNoSuchAddress = syscall.EADDRNOTAVAIL
@@ -17,7 +17,8 @@ const (
 // restrict sets the permissions of a Unix socket before it is bound.
 func restrict(fd uintptr, perm fs.FileMode) { _ = syscall.Fchmod(int(fd), uint32(perm)) }
 
-// bindOnly gives a socket an address. A socket that does not listen keeps no server from taking the same address.
+// bindOnly binds a socket without listening on it. Such a socket does not prevent a server from binding the same
+// address.
 func bindOnly(fd uintptr, to netip.AddrPort) error {
 	if to.Addr().Is4() {
 		return syscall.Bind(int(fd), &syscall.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
@@ -25,7 +26,7 @@ func bindOnly(fd uintptr, to netip.AddrPort) error {
 	return syscall.Bind(int(fd), &syscall.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())})
 }
 
-// isIPv6 reports whether a socket has an address of IPv6.
+// isIPv6 reports whether a socket has an IPv6 address.
 func isIPv6(fd uintptr) bool {
 	own, _ := syscall.Getsockname(int(fd))
 	_, v6 := own.(*syscall.SockaddrInet6)

@@ -8,16 +8,16 @@ import (
 	"unsafe"
 )
 
-// The errors of sockets that get an explanation: WSAEADDRINUSE and WSAEADDRNOTAVAIL.
+// The socket errors that get a helpful message: WSAEADDRINUSE and WSAEADDRNOTAVAIL.
 const (
 	errAddressInUse  = syscall.Errno(10048)
 	errNoSuchAddress = syscall.Errno(10049)
 )
 
-// restrict does nothing: the file of a Unix socket inherits the rights of its directory.
+// restrict does nothing, because on Windows a Unix socket's file inherits its directory's permissions.
 func restrict(uintptr, fs.FileMode) {}
 
-// bindOnly does nothing: here a bound socket would keep a server from starting.
+// bindOnly does nothing, because on Windows a bound socket would prevent a server from starting.
 func bindOnly(uintptr, netip.AddrPort) error { return nil }
 
 func isIPv6(uintptr) bool { panic("netio: no raw writes on this system") }
@@ -30,20 +30,20 @@ type pollFD struct {
 	wanted, events uint16
 }
 
-// The events of a pollFD: POLLERR, POLLHUP and POLLNVAL, and POLLRDNORM.
+// Event flags for pollFD. pollEnded is POLLERR, POLLHUP and POLLNVAL, and pollInput is POLLRDNORM.
 const (
 	pollEnded = 0x1 | 0x2 | 0x4
 	pollInput = 0x100
 )
 
-// unreadPause is the time between two looks at a socket with unread input. RawConn.Read of Windows does not wait for more input then, and
-// would keep a processor busy.
+// unreadPause is the polling interval for a socket with unread input. On Windows, RawConn.Read does not wait for more
+// input in that state, so without a pause it would spin.
 const unreadPause = 10 * time.Millisecond
 
-// pollEvents returns the present events of a socket.
+// pollEvents returns a socket's current events.
 func pollEvents(fd uintptr) uint16 {
 	p := pollFD{socket: fd, wanted: pollInput}
-	_, _, _ = wsaPoll.Call(uintptr(unsafe.Pointer(&p)), 1, 0) // after an error there are no events
+	_, _, _ = wsaPoll.Call(uintptr(unsafe.Pointer(&p)), 1, 0) // on error, no events are set
 	return p.events
 }
 

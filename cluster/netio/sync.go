@@ -13,12 +13,14 @@ import (
 	"duva/cluster/node"
 )
 
-// The reply to SYNC has one of two forms. After an error in the middle the connection ends early, which redis-cli reports.
+// The reply to SYNC has one of two forms. If an error occurs partway through, the connection is closed early, which
+// redis-cli reports.
 //
 //	$EOF:<mark> CRLF dump <mark>      the mark has 40 random characters
-//	$<length> CRLF dump               for old clients; the dump passes through a file
+//	$<length> CRLF dump               for old clients; the dump is staged in a file
 
-// sendSync sends the dump for which the client has asked. A client that does not read is cut off after client-write-timeout.
+// sendSync sends the dump that the client requested. A client that stops reading is disconnected after
+// client-write-timeout.
 func (c *conn) sendSync(ask node.Sync) {
 	if ask.Follows {
 		c.sendFeed(ask)
@@ -36,7 +38,8 @@ func (c *conn) sendSync(ask node.Sync) {
 	}
 }
 
-// syncOutput writes to a client. It sends head before the first bytes, so an error can still be the reply until then.
+// syncOutput writes to a client. It delays head until the first Write, so that an error reply is still possible until
+// then.
 type syncOutput struct {
 	out   *output
 	head  []byte
@@ -51,7 +54,7 @@ func (o *syncOutput) Write(b []byte) (int, error) {
 	return len(b), o.out.err
 }
 
-// frameDump sends the dump that a function writes, in the form that the client has asked for.
+// frameDump sends the output of dump in the form that the client requested.
 func (s *Server) frameDump(ask node.Sync, to *syncOutput, dump func(io.Writer) error) error {
 	logged := func(w io.Writer) error {
 		return dump(io.MultiWriter(w, outbound.NewProgress(s.log, "still sending an RDB file")))
@@ -90,8 +93,8 @@ func (s *Server) syncCounted(to *syncOutput, dump func(io.Writer) error) error {
 	return err
 }
 
-// writeSync writes the libraries and the keys of this node. A member of a sharded cluster sends only its part, because
-// redis-cli --cluster backup asks each master.
+// writeSync writes this node's libraries and keys. A member of a sharded cluster sends only its own share of the keys,
+// because redis-cli --cluster backup asks every master.
 func (s *Server) writeSync(ask node.Sync, w io.Writer) (err error) {
 	var shards []int
 	switch {

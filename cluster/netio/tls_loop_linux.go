@@ -11,26 +11,27 @@ import (
 	"time"
 )
 
-// tlsRecords lets an event loop serve a TLS client. crypto/tls expects a connection that blocks, and a loop that
-// blocked for one client would stall all others. So tlsRecords lies between crypto/tls and the socket.
+// tlsRecords lets an event loop serve a TLS client. crypto/tls expects a blocking connection, but a loop that blocked
+// on one client would stall all the others. So tlsRecords sits between crypto/tls and the socket.
 //
-// While the client has a goroutine, it is the client's socket. While a loop serves the client, it uses a descriptor and
-// never blocks: a read fails with errWouldBlock, which crypto/tls survives, and a write keeps what the socket refuses.
+// While the client has its own goroutine, tlsRecords passes everything through to the socket. While a loop serves the
+// client, it uses the raw descriptor and never blocks. A read then fails with errWouldBlock, which crypto/tls can
+// recover from, and a write buffers whatever the socket does not accept.
 type tlsRecords struct {
-	socket atomic.Pointer[net.Conn] // closed while a loop serves the client. Other goroutines may set its deadlines
+	socket atomic.Pointer[net.Conn] // closed while a loop serves the client; other goroutines may set deadlines
 
-	// These belong to the driver of the client.
-	fd     int    // -1: the client has a goroutine
-	empty  bool   // the last read has found the end of the input
-	hungry bool   // readSealed has no text yet, so a read asks the socket even if it was empty
-	unsent []byte // the rest of one write. The client leaves its loop to send it
+	// These fields are owned by the client's driver.
+	fd     int    // -1 while the client has its own goroutine
+	empty  bool   // the last read drained the socket
+	hungry bool   // readSealed has no plaintext yet, so read from the socket even if empty is set
+	unsent []byte // the rest of a partial write, which the client leaves its loop to send
 	cutter recordCutter
 
-	room  int             // the most that crypto/tls has asked for, which is the size of its buffer for records
-	grown func(bytes int) // gets each new value of room; nil during the handshake
+	room  int             // largest read that crypto/tls has requested, which is its record buffer size
+	grown func(bytes int) // called with each new value of room; nil during the handshake
 }
 
-// use makes the records use a socket, and block.
+// use switches to blocking I/O on socket.
 func (c *tlsRecords) use(socket net.Conn) {
 	c.fd = -1
 	c.socket.Store(&socket)
@@ -38,7 +39,7 @@ func (c *tlsRecords) use(socket net.Conn) {
 
 func (c *tlsRecords) conn() net.Conn { return *c.socket.Load() }
 
-// errWouldBlock is temporary, so that a later read may continue with a record of which only a part has arrived.
+// errWouldBlock is a temporary error, so crypto/tls lets a later read resume a partially received record.
 var errWouldBlock error = syscall.EAGAIN
 
 func (c *tlsRecords) Read(p []byte) (int, error) {
@@ -74,7 +75,7 @@ func (c *tlsRecords) Write(p []byte) (int, error) {
 	}
 	taken := 0
 	if len(c.unsent) == 0 {
-		if n, errno := writeFD(uintptr(c.fd), p); errno == 0 { // any other error than a full socket occurs again
+		if n, errno := writeFD(uintptr(c.fd), p); errno == 0 { // any error other than a full socket will recur later
 			taken = n
 		}
 	}
@@ -89,14 +90,14 @@ func (c *tlsRecords) SetDeadline(t time.Time) error      { return c.conn().SetDe
 func (c *tlsRecords) SetReadDeadline(t time.Time) error  { return c.conn().SetReadDeadline(t) }
 func (c *tlsRecords) SetWriteDeadline(t time.Time) error { return c.conn().SetWriteDeadline(t) }
 
-// tlsTransport returns the connection over which a TLS client speaks.
+// tlsTransport wraps a socket for use underneath a client's TLS connection.
 func tlsTransport(socket net.Conn) net.Conn {
 	c := &tlsRecords{}
 	c.use(socket)
 	return c
 }
 
-// socketOf is the opposite of tlsTransport.
+// socketOf unwraps a connection returned by tlsTransport.
 func socketOf(nc net.Conn) net.Conn {
 	if c, ok := nc.(*tlsRecords); ok {
 		return c.conn()
@@ -104,10 +105,10 @@ func socketOf(nc net.Conn) net.Conn {
 	return nc
 }
 
-// watchRecordBuffer reports the size of the buffer into which a connection reads its records, now and when it grows.
+// watchRecordBuffer calls report with the size of a TLS connection's record buffer, both now and whenever it grows.
 func watchRecordBuffer(t *tls.Conn, report func(bytes int)) {
 	c, ok := t.NetConn().(*tlsRecords)
-	if !ok { // a relay from another node
+	if !ok { // a connection relayed by another node
 		report(usualRecordBuffer)
 		return
 	}
@@ -115,7 +116,8 @@ func watchRecordBuffer(t *tls.Conn, report func(bytes int)) {
 	report(c.room)
 }
 
-// readSealed reads the plain text of a TLS client in a loop until the buffer is full or the socket is empty. more is false in the second case.
+// readSealed reads plaintext from a TLS client that a loop is serving, until the buffer is full or the socket is
+// drained. more is false in the latter case.
 func (m *member) readSealed(buffer []byte) (n int, more bool, err error) {
 	m.records.empty = false // input may have arrived since the last call
 	for n < len(buffer) && err == nil {
@@ -130,12 +132,13 @@ func (m *member) readSealed(buffer []byte) (n int, more bool, err error) {
 	case n > 0:
 		return n, true, nil // the next read returns the error again
 	case err == io.ErrUnexpectedEOF:
-		return 0, false, io.EOF // the client has closed without a close_notify
+		return 0, false, io.EOF // the client closed without a close_notify
 	}
 	return 0, false, err
 }
 
-// writeSealed writes replies of a TLS client in a loop. It returns false if the client has to leave the loop to send the rest.
+// writeSealed writes replies to a TLS client that a loop is serving. It returns false if the client must leave the loop
+// to send the rest.
 func (c *conn) writeSealed(replies []byte) (all bool) {
 	n, err := c.member.sealed.Write(replies)
 	c.client.Written(n)
@@ -143,7 +146,7 @@ func (c *conn) writeSealed(replies []byte) (all bool) {
 	return err == nil && len(c.member.records.unsent) == 0
 }
 
-// sendUnsent sends the records that the socket has refused while the client was in a loop.
+// sendUnsent sends the records that the socket did not accept while a loop was serving the client.
 func (c *conn) sendUnsent() {
 	records := c.member.records
 	for c.out.err == nil && len(records.unsent) > 0 {

@@ -5,23 +5,24 @@ import (
 	"sync"
 )
 
-// recordHeader is the size of the header of a TLS record: its type (1), version (2) and length (2, big-endian).
+// recordHeader is the size of a TLS record header: type (1 byte), version (2) and length (2, big-endian).
 const recordHeader = 5
 
-// recordCutter keeps the input buffer of crypto/tls as small as one record. That buffer never shrinks, and it doubles
-// whenever a large record begins behind another one in it. So a read that completes a record does not also deliver a
-// part of the next one. That part waits here until the next read, for which crypto/tls has emptied its buffer.
+// recordCutter keeps the input buffer of crypto/tls down to the size of one record. That buffer never shrinks, and it
+// doubles whenever a large record starts after another record in it. So a read that completes a record must not also
+// deliver part of the next one. recordCutter holds that part back until the next read, by which time crypto/tls has
+// emptied its buffer.
 //
-// No complete record ever waits here, so the socket still reports all input that can become text.
+// It never holds back a complete record, so socket readiness still covers all input that can be decrypted.
 type recordCutter struct {
-	header  uint8         // bytes of the present record's header that have passed
-	length  int           // as far as these bytes show it, and then the bytes of the record that have yet to pass
-	waiting *bytes.Buffer // nil: nothing waits; it has less than one read
+	header  uint8         // header bytes of the current record seen so far
+	length  int           // length parsed so far from the header, then body bytes still to come
+	waiting *bytes.Buffer // the bytes held back, always less than one read; nil if none
 }
 
 var waitingParts = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// resume reads the bytes that wait, of which there must be some.
+// resume reads the bytes that were held back. There must be some.
 func (c *recordCutter) resume(p []byte) int {
 	n, _ := c.waiting.Read(p)
 	if c.waiting.Len() == 0 {
@@ -31,9 +32,9 @@ func (c *recordCutter) resume(p []byte) int {
 	return c.cut(p[:n])
 }
 
-// cut returns how many bytes of a read may pass now, and keeps the others.
+// cut returns how many bytes of read may be delivered now, and holds back the rest.
 func (c *recordCutter) cut(read []byte) (passed int) {
-	end := 0 // of the last complete record
+	end := 0 // end of the last complete record
 	for at := 0; at < len(read); {
 		if c.header < recordHeader {
 			c.header++

@@ -6,17 +6,19 @@ import (
 	"duva/cluster/internal/ledger"
 )
 
-// Linux lets the socket of a stalled subscriber fill with megabytes of messages, and charges them to the container.
-// So the more subscribers there are, the less a new one may leave unsent in its socket. Further messages wait in its
-// inbox, which shares them with the others. Bytes on their way do not count, so distant subscribers keep their rate.
+// Linux lets a stalled subscriber's socket fill with megabytes of messages, and charges that memory to the container.
+// So the more subscribers there are, the less unsent data a new one may have in its socket. Further messages wait in
+// its inbox, where their memory is shared with other subscribers. Bytes in flight do not count, so distant subscribers
+// keep their throughput.
 const (
 	leastUnsent = 128 << 10
-	usualUnsent = 4 << 20 // the default of net.ipv4.tcp_wmem allows no more
+	usualUnsent = 4 << 20 // the maximum with the default net.ipv4.tcp_wmem
 
-	tcpNotSentLowWater = 25 // TCP_NOTSENT_LOWAT of linux/tcp.h
+	tcpNotSentLowWater = 25 // TCP_NOTSENT_LOWAT in linux/tcp.h
 )
 
-// unsentLimit returns the limit for the newest of so many subscribers, or 0 if it needs none.
+// unsentLimit returns the limit for a new subscriber, given the number of subscribers including it, or 0 if no limit is
+// needed.
 func unsentLimit(maxMemory, subscribers int64) int {
 	share := ledger.SocketsShare(maxMemory) / subscribers
 	if maxMemory == 0 || share >= usualUnsent {
@@ -25,7 +27,7 @@ func unsentLimit(maxMemory, subscribers int64) int {
 	return int(max(share, leastUnsent))
 }
 
-// noticeSubscriber follows the commands of a client, and limits its socket after its first subscription.
+// noticeSubscriber is called after a client's commands. It limits the client's socket after its first subscription.
 func (c *conn) noticeSubscriber() {
 	if c.subscriber || !c.client.Subscribed() {
 		return
@@ -38,16 +40,17 @@ func (c *conn) noticeSubscriber() {
 	}
 }
 
-// restoreSocket follows input, and lifts the limit for good. No command runs while a write blocks, so with a small
-// socket a further SUBSCRIBE would soon come too late for its messages.
+// restoreSocket is called when the client sends input, and permanently lifts the limit. No command runs while a write
+// is blocked, so with a small socket buffer, another SUBSCRIBE could easily run too late to get its messages.
 func (c *conn) restoreSocket() {
 	if c.narrow {
 		c.narrow = false
-		c.limitUnsent(0) // the default of the system
+		c.limitUnsent(0) // 0 selects the system default
 	}
 }
 
-// limitUnsent ignores errors, because the connection works without the limit. A Unix socket is small anyway.
+// limitUnsent sets TCP_NOTSENT_LOWAT. It ignores errors, because the connection works without the limit, and a Unix
+// socket's buffer is small anyway.
 func (c *conn) limitUnsent(bytes int) {
 	set := func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpNotSentLowWater, bytes) }
 	if c.nc == nil {

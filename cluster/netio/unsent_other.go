@@ -2,7 +2,7 @@
 
 package netio
 
-// noticeSubscriber does nothing: the sockets of subscribers keep the size that this system gives them.
+// noticeSubscriber does nothing. On this system, subscribers' sockets keep their default buffer size.
 func (*conn) noticeSubscriber() {}
 
 func (*conn) restoreSocket() {}
