@@ -10,22 +10,24 @@ import (
 	"unsafe"
 )
 
-// Socket accepts the connections of a listener, for one goroutine. Others may use or close the listener meanwhile.
+// Socket accepts connections from a listener. Only one goroutine may use a Socket, but others may use or close the
+// listener concurrently.
 type Socket struct {
-	Raw syscall.RawConn // of the listener
+	Raw syscall.RawConn // the listener's socket
 
-	probes    net.KeepAliveConfig // those of the last call
-	set       bool                // the listener has them
-	inherited bool                // so have all connections in its backlog
+	probes    net.KeepAliveConfig // keep-alive settings from the last call
+	set       bool                // the listener has these settings
+	inherited bool                // every connection in the backlog has inherited them
 }
 
-// Conn is a new connection. Its descriptor does not block, and the caller must close it.
+// Conn is a new connection. Its descriptor is non-blocking, and the caller must close it.
 type Conn struct {
 	FD            int
-	Remote, Local string // as package net writes them
+	Remote, Local string // formatted as by package net
 }
 
-// Accept returns the next connection, with TCP_NODELAY and the given probes, or syscall.EAGAIN if none waits.
+// Accept returns the next connection, with TCP_NODELAY and the given keep-alive settings. It returns syscall.EAGAIN if
+// none is waiting.
 func (s *Socket) Accept(probes net.KeepAliveConfig) (c Conn, err error) {
 	closed := s.Raw.Control(func(listener uintptr) { c, err = s.accept(listener, probes) })
 	if closed != nil {
@@ -34,13 +36,13 @@ func (s *Socket) Accept(probes net.KeepAliveConfig) (c Conn, err error) {
 	return c, err
 }
 
-// accept makes raw system calls, which cannot block and do not wake the Go scheduler.
+// accept uses raw system calls, which do not wake the Go scheduler. That is safe because they cannot block.
 func (s *Socket) accept(listener uintptr, probes net.KeepAliveConfig) (Conn, error) {
 	if !s.set || probes != s.probes {
 		s.probes, s.inherited = probes, false
 		s.set = setOptions(int(listener), probes) == nil
 	}
-	var remote, local syscall.RawSockaddrInet6 // longer than RawSockaddrInet4
+	var remote, local syscall.RawSockaddrInet6 // also large enough for RawSockaddrInet4
 	size := uint32(unsafe.Sizeof(remote))
 	fd, _, errno := syscall.RawSyscall6(syscall.SYS_ACCEPT4, listener, uintptr(unsafe.Pointer(&remote)),
 		uintptr(unsafe.Pointer(&size)), syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, 0, 0)
@@ -49,7 +51,7 @@ func (s *Socket) accept(listener uintptr, probes net.KeepAliveConfig) (Conn, err
 		return Conn{}, errno
 	}
 	if !s.inherited {
-		_ = setOptions(int(fd), probes) // the connection works without them
+		_ = setOptions(int(fd), probes) // the connection works without these options
 	}
 	_, _, _ = syscall.RawSyscall(syscall.SYS_GETSOCKNAME, fd, uintptr(unsafe.Pointer(&local)),
 		uintptr(unsafe.Pointer(&size)))
@@ -66,10 +68,10 @@ func setOptions(fd int, probes net.KeepAliveConfig) error {
 		tcp(syscall.TCP_KEEPIDLE, seconds(probes.Idle)), tcp(syscall.TCP_KEEPINTVL, seconds(probes.Interval)))
 }
 
-// seconds rounds up.
+// seconds converts d to seconds, rounding up.
 func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
 
-// address formats an address of either family.
+// address formats an IPv4 or IPv6 socket address.
 func address(a *syscall.RawSockaddrInet6) string {
 	ip := netip.AddrFrom16(a.Addr).Unmap()
 	if a.Family == syscall.AF_INET {

@@ -1,7 +1,7 @@
-// Package accept takes connections from a TCP listener on Linux as plain descriptors, without blocking.
+// Package accept accepts connections from a TCP listener on Linux as plain file descriptors, without blocking.
 //
-// Package net needs some ten system calls for a connection, and its descriptor belongs to the runtime's poller. Here it
-// takes two, because the connection inherits its options from the listener.
+// Package net needs about ten system calls per connection, and registers the descriptor with the runtime's poller. This
+// package needs two, because the connection inherits its options from the listener.
 //
-// ListenOnLoopback gives the connections from this machine a backlog of their own.
+// ListenOnLoopback gives local connections their own backlog.
 package accept

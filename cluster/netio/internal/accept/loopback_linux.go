@@ -7,11 +7,11 @@ import (
 	"syscall"
 )
 
-// reusePort is SO_REUSEPORT, which package syscall lacks on amd64.
+// reusePort is SO_REUSEPORT, which package syscall does not define on amd64.
 const reusePort = 15
 
-// ListenOnLoopback returns a listener that takes over the new connections to the loopback address from a TCP listener
-// on all addresses, until it is closed. For any other listener it returns nil.
+// ListenOnLoopback takes a TCP listener l on a wildcard address, and returns a second listener that receives new
+// loopback connections instead of l until it is closed. For any other kind of listener, it returns nil.
 func ListenOnLoopback(l net.Listener) (net.Listener, error) {
 	tcp, ok := l.(*net.TCPListener)
 	if !ok {
@@ -33,7 +33,7 @@ func ListenOnLoopback(l net.Listener) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = sharePort(first, 0) }() // only the following call needs it
+	defer func() { _ = sharePort(first, 0) }() // SO_REUSEPORT is needed only for the Listen below
 
 	options := net.ListenConfig{
 		KeepAlive: -1, // the server sets tcp-keepalive
