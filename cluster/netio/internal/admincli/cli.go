@@ -19,14 +19,14 @@ import (
 	"duva/resp"
 )
 
-// cli is a command line of redis-cli.
+// cli is a parsed redis-cli command line.
 type cli struct {
 	host, socket   string
 	port, database int
 	user, password string
 	follow, strict bool // -c and -e
 	tls, insecure  bool
-	files          config.Config // only the files for TLS
+	files          config.Config // only the TLS file settings are used
 	command        []string
 	invalidURL     bool
 }
@@ -34,8 +34,8 @@ type cli struct {
 // streaming lists the commands that have more than one reply.
 var streaming = []string{"subscribe", "psubscribe", "ssubscribe", "monitor", "sync", "psync"}
 
-// CLI runs one command as redis-cli does when its output is not a terminal. As there, an error reply is ordinary output
-// unless the flag -e is given: many health checks send PING without the password.
+// CLI runs one command the way redis-cli does when its output is not a terminal. As in redis-cli, an error reply is
+// ordinary output unless -e is given. Many health checks rely on this, because they send PING without a password.
 func CLI(args, env []string, stdout, stderr io.Writer) error {
 	c, err := parseCLI(args, env)
 	if err != nil {
@@ -100,15 +100,15 @@ func (c *cli) flags() *flag.FlagSet {
 	f.StringVar(&c.files.TLSKeyFile, "key", "", "")
 	f.Func("u", "", func(text string) error {
 		c.invalidURL = c.invalidURL || !c.setURL(text)
-		return nil // package flag would add the URL, and so its password, to an error
+		return nil // package flag would put the URL, including its password, in the error message
 	})
 	f.Bool("raw", true, "")
 	f.Bool("no-auth-warning", true, "")
 	return f
 }
 
-// setURL applies the parts that a URL has, and reports whether it is valid. As in redis-cli, a login without a colon is
-// the password.
+// setURL applies the components that are present in a URL, and reports whether the URL is valid. As in redis-cli, user
+// info without a colon is the password.
 func (c *cli) setURL(text string) bool {
 	u, err := url.Parse(text)
 	if err != nil || u.Opaque != "" || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) {
@@ -128,7 +128,7 @@ func (c *cli) setURL(text string) bool {
 	return err == nil
 }
 
-// runAt runs the command at a server.
+// runAt runs the command on the server at address.
 func (c *cli) runAt(network, address string, stderr io.Writer) (reply resp.Value, err error) {
 	nc, err := c.dial(network, address)
 	if err != nil {
@@ -145,7 +145,7 @@ func (c *cli) runAt(network, address string, stderr io.Writer) (reply resp.Value
 		if err != nil {
 			return reply, err
 		}
-		if login.Err() != "" { // redis-cli goes on, too: the server may need no password
+		if login.Err() != "" { // redis-cli continues too, because the server may not need a password
 			fmt.Fprintln(stderr, "AUTH failed:", login.Err())
 		}
 	}

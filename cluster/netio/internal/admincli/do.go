@@ -16,7 +16,7 @@ import (
 	"duva/resp"
 )
 
-// Do runs the command of --do, follows one MOVED, and prints the reply.
+// Do runs the --do command, follows at most one MOVED redirect, and prints the reply.
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
 	if outbound.NobodyListens(err) {
@@ -60,17 +60,17 @@ func dialOther(cfg *config.Config, address string) (net.Conn, error) {
 	return tls.DialWithDialer(&d, "tcp", address, settings)
 }
 
-// movedTo returns the address in a reply, if that is the error MOVED.
+// movedTo returns the address in a MOVED error reply.
 func movedTo(reply resp.Value) (address string, moved bool) {
 	to, moved := strings.CutPrefix(reply.Err(), "MOVED ")
 	_, address, _ = strings.Cut(to, " ")
-	if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases send brackets
+	if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases bracket IPv6 hosts
 		address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
 	}
 	return address, moved
 }
 
-// doAt logs in at a server, runs the command there, and closes the connection.
+// doAt authenticates, runs the command, and closes the connection.
 func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 	conn := redisConn(nc)
 	defer conn.Close()
@@ -81,7 +81,7 @@ func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 	} else {
 		login, err := conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
 		if err == nil && cfg.PasswordFile != "" && strings.HasPrefix(login.Err(), "WRONGPASS") {
-			time.Sleep(2 * secrets.Period) // the file may have changed just now
+			time.Sleep(2 * secrets.Period) // the server may not have reloaded the file yet
 			login, err = conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
 		}
 		if err == nil && strings.HasPrefix(login.Err(), "WRONGPASS") {
@@ -111,9 +111,9 @@ func authenticateIfAsked(conn *outbound.RedisConn, password string) error {
 
 func needsPassword(reply resp.Value) bool { return strings.HasPrefix(reply.Err(), "NOAUTH ") }
 
-// send runs a command of the user, and returns its reply.
+// send runs the user's command and returns its reply.
 func send(conn *outbound.RedisConn, command []string) (resp.Value, error) {
-	reply, err := conn.Do(time.Time{}, command...) // it may block for any time: the user can interrupt the program
+	reply, err := conn.Do(time.Time{}, command...) // no timeout, because the command may block; the user can interrupt
 	switch {
 	case err == outbound.ErrClosed && strings.EqualFold(command[0], "shutdown"):
 		return resp.Value{Kind: resp.KindArray}, nil

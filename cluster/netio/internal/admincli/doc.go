@@ -1,3 +1,4 @@
-// Package admincli is the client side of the program: --do, --healthcheck and --scale-to. Each finds a running server by
-// the settings that would start it, and talks to it as any client does. CLI is --do with the flags of redis-cli.
+// Package admincli implements the program's client modes: --do, --healthcheck and --scale-to. Each locates a running
+// server from the same configuration that would start it, and talks to it like any other client. CLI is like --do, but
+// takes redis-cli's flags.
 package admincli

@@ -45,7 +45,7 @@ func printable(text string) string {
 	}, text)
 }
 
-// roughly formats an age in one unit. A negative age, which a clock that was set back causes, counts as zero.
+// roughly formats an age in a single unit. A negative age, which occurs if the clock was set back, counts as zero.
 func roughly(age time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

@@ -14,7 +14,7 @@ import (
 	"duva/resp"
 )
 
-// HealthCheck sends a PING. The error for a missing password counts as healthy, too.
+// HealthCheck sends a PING. A NOAUTH error also counts as healthy.
 func HealthCheck(cfg *config.Config) error {
 	reply, err := ping(cfg)
 	switch {
@@ -49,7 +49,8 @@ func ping(cfg *config.Config) (reply resp.Value, err error) {
 	return reply, nil
 }
 
-// dialOwn connects to the port of the server, or else to its Unix socket, or else to its TLS port.
+// dialOwn connects to the local server, using the first of these that is configured: the plain port, the Unix socket,
+// the TLS port.
 func dialOwn(cfg *config.Config) (net.Conn, error) {
 	d := net.Dialer{Timeout: outbound.ConnectTime}
 	host := ownHost(cfg.Bind[0])
@@ -75,11 +76,11 @@ func ownHost(bind string) string {
 	return bind
 }
 
-// ownTLS returns settings for a TLS connection to this host's server. They contain the server's own
-// certificate, because the server may ask clients for one. They do not verify the server's certificate: it
-// is issued for the name that other hosts use, and the connection does not leave this host.
+// ownTLS returns the TLS configuration for connecting to the local server. It presents the server's own certificate, in
+// case the server requires one from clients. It does not verify the server's certificate, because that is issued for
+// the name that other hosts use, and the connection never leaves this host.
 func ownTLS(cfg *config.Config) *tls.Config {
-	c, _ := outbound.TLSFilesOf(cfg).Client() // the server may not ask for a certificate
+	c, _ := outbound.TLSFilesOf(cfg).Client() // ignore errors, because the server may not require a certificate
 	c.InsecureSkipVerify = true
 	return c
 }

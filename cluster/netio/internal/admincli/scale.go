@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	scalePause    = 500 * time.Millisecond // between two steps
+	scalePause    = 500 * time.Millisecond // delay between steps
 	scalePatience = 30 * time.Second       // Scale gives up if its steps fail for this long
 	scaleLimit    = time.Hour              // Scale gives up after this time even if replicas are still moving
 )
@@ -42,7 +42,7 @@ func Scale(cfg *config.Config, out io.Writer) error {
 	return err
 }
 
-// askMember runs a command at a node that has the password and the TLS settings of cfg.
+// askMember runs a command on a node, using the password and TLS settings in cfg.
 func askMember(cfg *config.Config, address string, command []string) (string, error) {
 	server := outbound.RedisServer{Address: address}
 	if cfg.TLSPort != 0 && cfg.Port == 0 {
@@ -50,7 +50,7 @@ func askMember(cfg *config.Config, address string, command []string) (string, er
 		if err != nil {
 			return "", err
 		}
-		if cfg.TLSCluster { // the holder of any such certificate is trusted as a node
+		if cfg.TLSCluster { // with tls-cluster, any certificate from the CA is trusted as a node
 			outbound.AcceptAnyName(settings)
 		}
 		server.Encrypt(settings)

@@ -14,8 +14,8 @@ import (
 	"duva/resp"
 )
 
-// printReply prints the reply to a command of --do. Only a terminal gets a layout for people, because programs parse
-// the lines.
+// printReply prints the reply to a --do command. It uses a human-friendly layout only on a terminal, because programs
+// parse the plain output.
 func printReply(out io.Writer, command []string, reply resp.Value, now time.Time) error {
 	is := func(words ...string) bool { return slices.EqualFunc(command, words, strings.EqualFold) }
 	switch {
@@ -28,7 +28,8 @@ func printReply(out io.Writer, command []string, reply resp.Value, now time.Time
 	return outbound.Print(out, reply)
 }
 
-// isTerminal also counts devices such as /dev/null, whose output no program parses.
+// isTerminal reports whether out is a character device. That includes devices such as /dev/null, which is harmless
+// because no program parses their output.
 func isTerminal(out io.Writer) bool {
 	file, ok := out.(interface{ Stat() (os.FileInfo, error) })
 	if !ok {
@@ -47,19 +48,19 @@ func printPrefixes(out io.Writer, prefixes []resp.Value) error {
 		if i == 0 {
 			fmt.Fprintf(table, "%s\t  prefix\n", strings.Join(names, "\t"))
 		}
-		// Clients choose the names of keys, so control characters must not reach the terminal.
+		// Key names come from clients, so quote them to keep control characters away from the terminal.
 		fmt.Fprintf(table, "%s\t  %q\n", strings.Join(figures, "\t"), prefix)
 	}
 	return table.Flush()
 }
 
-// prefixCells splits the fields of a prefix, in which names and values alternate.
+// prefixCells splits a prefix's fields, in which names and values alternate.
 func prefixCells(fields []resp.Value) (prefix string, names, figures []string) {
 	for i := 0; i+1 < len(fields); i += 2 {
 		switch name, value := string(fields[i].Text), fields[i+1]; name {
 		case "prefix":
 			prefix = string(value.Text)
-		case "sampled": // it is always 1
+		case "sampled": // always 1
 		default:
 			names = append(names, name)
 			figures = append(figures, strconv.FormatInt(value.Int, 10))
