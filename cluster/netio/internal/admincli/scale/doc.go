@@ -1,5 +1,5 @@
-// Package scale prepares a running cluster for a new list of nodes. It is the logic of --scale-to, which the Helm chart
-// runs before it changes the number of pods.
+// Package scale prepares a running cluster for a new list of nodes. It implements --scale-to, which the Helm chart runs
+// before it changes the number of pods.
 //
 //	job := scale.Job{Nodes: addresses, Ask: ask}
 //	for job.Step() != nil {
@@ -11,8 +11,8 @@
 //
 // # Design
 //
-// The list names the nodes that stay, not those that leave, so a job can be repeated after an interruption, and a
-// rollback need not know what it rolls back. Nodes are recognized by the id that they report, because their announced
-// addresses may differ from those in the list. No member is removed while a listed node is missing, because the member
-// might be that node.
+// The list specifies the nodes that stay, not those that leave. This makes a job safe to repeat after an interruption,
+// and a rollback does not need to know what it is rolling back. Nodes are recognized by the ID that they report,
+// because their announced addresses may differ from those in the list. No member is removed while a listed node is
+// missing, because the member might be that node.
 package scale

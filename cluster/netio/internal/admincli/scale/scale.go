@@ -10,21 +10,22 @@ import (
 	"duva/cluster/topology"
 )
 
-// ErrMoving is the result of a step while replicas move. That takes as long as their keys need to be copied.
+// ErrMoving is returned by Step while replicas are moving, which lasts as long as it takes to copy their keys.
 var ErrMoving = errors.New("replicas are moving")
 
 // Job is one change of a cluster's size.
 type Job struct {
-	Nodes []string // the client addresses of the nodes that the cluster should have; new ones need not run yet
+	Nodes []string // client addresses of the desired nodes; new ones need not be running yet
 
-	// Ask runs a command at a node, and returns the text of its reply. An error reply is an error.
+	// Ask runs a command on a node and returns the reply as a string. An error reply is returned as an error.
 	Ask func(address string, command ...string) (string, error)
 
-	planned    [][]string // the commands of the last plan that the cluster has accepted
-	forgetting string     // the id of a node that is no member any more, but whose vote may still be needed
+	planned    [][]string // the commands of the last plan that the cluster accepted
+	forgetting string     // ID of a node that is no longer a member, but whose vote may still be needed
 }
 
-// Step does all that is possible now. It returns nil if the unlisted nodes may be stopped, and else the obstacle.
+// Step makes as much progress as is currently possible. It returns nil once the unlisted nodes may be stopped, and
+// otherwise an error that says what it is waiting for.
 func (j *Job) Step() error {
 	c, err := j.survey()
 	if err != nil {
@@ -61,15 +62,15 @@ func (j *Job) Step() error {
 	return nil
 }
 
-// plan tells the cluster where its replicas belong. The factor comes first, because the cluster refuses to drain a
-// node that the factor needs.
+// plan tells the cluster where its replicas belong. It sets the replication factor before draining, because the cluster
+// refuses to drain a node that the factor requires.
 func (j *Job) plan(c cluster) error {
 	var commands [][]string
 	for _, id := range c.listed { // an interrupted job with a shorter list may have drained them
 		commands = append(commands, []string{"CLUSTER", "DRAIN", id, "OFF"})
 	}
 	if c.replicated {
-		factor := min(len(j.Nodes), topology.MaxFactor) // further nodes are spares
+		factor := min(len(j.Nodes), topology.MaxFactor) // additional nodes are spares
 		commands = append(commands, []string{"CLUSTER", "FACTOR", strconv.Itoa(factor)})
 	}
 	for _, id := range c.unlisted {
@@ -91,13 +92,13 @@ func (j *Job) plan(c cluster) error {
 type cluster struct {
 	contact          string // the address of a member
 	replicated       bool
-	listed, unlisted []string // the ids of the members
-	unlistedAlive    bool     // not all of the unlisted members are dead
-	missing          []string // for each address that leads to no member of its own, the reason
+	listed, unlisted []string // member IDs
+	unlistedAlive    bool     // at least one unlisted member is alive
+	missing          []string // a reason for each listed address that is not a distinct member
 }
 
-// survey compares the members with the list. It believes the node that knows the most members, because a new or removed
-// node knows only itself.
+// survey compares the cluster's members with the list. It trusts the node that knows the most members, because a new or
+// removed node knows only itself.
 func (j *Job) survey() (c cluster, err error) {
 	var members []member
 	ids := make([]string, len(j.Nodes))
@@ -143,7 +144,7 @@ func (j *Job) survey() (c cluster, err error) {
 	return c, err
 }
 
-// ask is Ask with errors that name the command and the node.
+// ask calls Ask, and adds the command and the node's address to any error.
 func (j *Job) ask(address string, command ...string) (string, error) {
 	text, err := j.Ask(address, command...)
 	if err != nil {
@@ -152,7 +153,7 @@ func (j *Job) ask(address string, command ...string) (string, error) {
 	return text, nil
 }
 
-// member is a line of CLUSTER MEMBERS, which begins with the id, the address and the flags.
+// member is a line of CLUSTER MEMBERS, which starts with the ID, address and flags.
 type member struct {
 	id           string
 	myself, dead bool
@@ -169,7 +170,7 @@ func parseMembers(text string) (all []member) {
 	return all
 }
 
-// field returns a value from the text of INFO, or "".
+// field returns the value of a field in INFO output, or "".
 func field(info, name string) string {
 	_, rest, _ := strings.Cut(info, "\n"+name+":")
 	value, _, _ := strings.Cut(rest, "\r")
