@@ -6,14 +6,15 @@ import (
 )
 
 const (
-	// Most is the greatest number of transfers in a call of Read or Write.
+	// Most is the maximum number of transfers in one call to Read or Write.
 	Most = 32
 
-	// least is the smallest number for which io_submit pays: its results need a second system call.
+	// minTransfers is the smallest batch for which io_submit is worthwhile, because fetching its results takes a second
+	// system call.
 	least = 3
 )
 
-// Transfer is one read or write of a non-blocking socket.
+// Transfer is one read or write on a non-blocking socket.
 type Transfer struct {
 	FD    int
 	Bytes []byte
@@ -23,12 +24,12 @@ type Transfer struct {
 	Errno syscall.Errno
 }
 
-// Queue carries out transfers for one goroutine. The zero value is ready.
+// Queue performs transfers for a single goroutine. The zero value is ready to use.
 type Queue struct {
-	tried   bool    // to get a context
-	context uintptr // 0: there is none
+	tried   bool    // io_setup has been attempted
+	context uintptr // the AIO context, or 0 if there is none
 	calls   int
-	pinned  []Transfer // during a call: the kernel gets addresses, so the bytes must not be on a stack
+	pinned  []Transfer // set during a call to force the buffers onto the heap, because the kernel gets raw addresses
 
 	orders  [Most]order
 	list    [Most]*order
@@ -62,10 +63,10 @@ const (
 // Read reads once from each socket.
 func (q *Queue) Read(all []Transfer) { q.run(opRead, all) }
 
-// Write writes once to each socket. A broken one may cause a SIGPIPE, which Go ignores.
+// Write writes once to each socket. A broken connection may raise SIGPIPE, which Go ignores.
 func (q *Queue) Write(all []Transfer) { q.run(opWrite, all) }
 
-// Close frees the kernel's part of the Queue. That takes tens of milliseconds, so it does not wait.
+// Close frees the Queue's kernel resources. That takes tens of milliseconds, so it happens in the background.
 func (q *Queue) Close() {
 	if context := q.context; context != 0 {
 		go func() { _, _, _ = syscall.Syscall(syscall.SYS_IO_DESTROY, context, 0, 0) }()
@@ -82,7 +83,8 @@ func (q *Queue) run(op opcode, all []Transfer) {
 	}
 }
 
-// single carries out one transfer. All calls are raw, that is, unknown to the Go scheduler, because none can block.
+// single performs one transfer with its own system call. Transfers use raw system calls, which bypass the Go scheduler,
+// because they cannot block.
 func (q *Queue) single(op opcode, t *Transfer) {
 	call, flags := uintptr(syscall.SYS_RECVFROM), uintptr(0)
 	if op == opWrite {
@@ -94,7 +96,7 @@ func (q *Queue) single(op opcode, t *Transfer) {
 	q.calls++
 }
 
-// usable reports whether the Queue has a context. The first call asks for one.
+// usable reports whether the Queue has an AIO context. The first call tries to create one.
 func (q *Queue) usable() bool {
 	if !q.tried {
 		q.tried = true
@@ -106,7 +108,8 @@ func (q *Queue) usable() bool {
 	return q.context != 0
 }
 
-// servesSockets tries the context, because sandboxes that emulate Linux may allow it only for files.
+// servesSockets tests the context on a socket pair, because sandboxes that emulate Linux may support AIO only for
+// files.
 func (q *Queue) servesSockets() bool {
 	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -118,7 +121,7 @@ func (q *Queue) servesSockets() bool {
 	return q.submit(opWrite, t[:1]) == 1 && t[0].N == 1 && q.submit(opRead, t[1:]) == 1 && t[1].N == 1
 }
 
-// submit carries out as many of the first transfers as the kernel accepts, and returns their number.
+// submit performs as many of the transfers as the kernel accepts, starting with the first, and returns their number.
 func (q *Queue) submit(op opcode, all []Transfer) int {
 	q.pinned = all
 	defer func() { q.pinned = nil }()
@@ -138,7 +141,7 @@ func (q *Queue) submit(op opcode, all []Transfer) int {
 	return int(n)
 }
 
-// collect fetches the results of submitted transfers. If the kernel refuses that, they fail with EIO.
+// collect fetches the results of submitted transfers. If it cannot, the transfers fail with EIO.
 func (q *Queue) collect(all []Transfer) {
 	for i := range all {
 		all[i].N, all[i].Errno = 0, syscall.EIO

@@ -1,5 +1,6 @@
-// Package burst reads or writes many sockets with one system call, on Linux.
+// Package burst reads from or writes to many sockets with one system call, on Linux.
 //
-// It uses io_submit, which serves a non-blocking socket at once, and which containers allow, unlike io_uring. Where
-// that does not work, each socket gets a call of its own, with the same results.
+// It uses io_submit, which completes synchronously on non-blocking sockets and, unlike io_uring, is allowed in
+// containers. Where io_submit does not work, the package falls back to one system call per socket, with the same
+// results.
 package burst
