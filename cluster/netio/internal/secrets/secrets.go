@@ -1,7 +1,7 @@
-// Package secrets follows the files with the password and the secret of the cluster while a server runs.
+// Package secrets watches the password file and the cluster secret file while a server is running.
 //
-// Kubernetes replaces these files under running pods. A restarted node, --do and --scale-to know only the new content,
-// and applications and other nodes perhaps only the old one. So a server accepts both until it restarts.
+// Kubernetes replaces these files in running pods. A restarted node, --do and --scale-to know only the new value, while
+// applications and other nodes may know only the old one. So a server accepts both until it restarts.
 package secrets
 
 import (
@@ -14,20 +14,20 @@ import (
 	"duva/config"
 )
 
-// Period is the time between two readings.
+// Period is the interval at which the files are read.
 const Period = 500 * time.Millisecond
 
-// maxLater limits Known.Later. Beyond it the oldest secret is dropped.
+// maxLater limits the length of Known.Later. Beyond that, the oldest secret is dropped.
 const maxLater = 4
 
-// Known is the content that the files have had.
+// Known holds the values that have been read from the files.
 type Known struct {
-	Password string   // the last one
-	First    []byte   // the secret of the cluster at the start; empty: there is none
-	Later    [][]byte // the secrets since then, the newest last; nil while the file has First
+	Password string   // the most recent password
+	First    []byte   // the cluster secret at startup, or empty if there is none
+	Later    [][]byte // secrets read since then, newest last; nil while the file contains First
 }
 
-// Read returns what is known after another reading. A missing, empty or malformed file changes nothing.
+// Read reads the files again and returns the updated values. A missing, empty or malformed file changes nothing.
 func (k Known) Read(cfg *config.Config) Known {
 	password, err := cfg.ReadPassword(ReadRegular)
 	if err == nil {
@@ -45,7 +45,8 @@ func (k Known) Read(cfg *config.Config) Known {
 	return k
 }
 
-// ReadRegular refuses a pipe, which gives its content only once.
+// ReadRegular reads a regular file. It returns errors.ErrUnsupported for anything else, such as a pipe, which can be
+// read only once.
 func ReadRegular(name string) ([]byte, error) {
 	info, err := os.Stat(name)
 	if err != nil {
