@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Proxy is an address that leads to one server at a time, as a name in DNS does.
+// Proxy is a fixed address that forwards to one server at a time, like a DNS name that can be repointed.
 type Proxy struct {
 	Address string
 
 	target atomic.Pointer[string]
 }
 
-// NewProxy starts a Proxy, which ends with the test.
+// NewProxy starts a Proxy, which stops when the test ends.
 func NewProxy(t testing.TB, target string) *Proxy {
 	listener, err := net.Listen("tcp", Address(0))
 	require.NoError(t, err)
@@ -39,7 +39,7 @@ func NewProxy(t testing.TB, target string) *Proxy {
 	return p
 }
 
-// Switch makes new connections lead to another server. The open ones stay with theirs.
+// Switch sends new connections to another server. Existing connections are unaffected.
 func (p *Proxy) Switch(target string) { p.target.Store(&target) }
 
 // forward copies bytes in both directions until the server has closed its side.
@@ -52,7 +52,7 @@ func forward(ctx context.Context, client *net.TCPConn, target string) {
 	defer server.Close()
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	go func() {
-		_, _ = io.Copy(server, client) // each side notices a failure as the end of its connection
+		_, _ = io.Copy(server, client) // on failure, each side just sees its connection close
 		_ = server.(*net.TCPConn).CloseWrite()
 	}()
 	_, _ = io.Copy(client, server)
