@@ -2,17 +2,17 @@ package turn
 
 import "time"
 
-// Linger is a wait in the kernel for LingerTime at most.
+// Linger means waiting in the kernel for at most LingerTime.
 //
 // Deprecated: Pace.Turn never returns it, because the timeout costs more than a sleep.
 const Linger = Sleep + 1
 
-// LingerTime is the length of Linger.
+// LingerTime is the maximum duration of Linger.
 //
 // Deprecated: A loop never lingers.
 const LingerTime = time.Millisecond
 
-// Heard reports a turn with events of peers or of the disk only.
+// Heard reports a turn that had only peer or disk events.
 //
 // Deprecated: Such turns do not change the pace.
 func (p *Pace) Heard(time.Duration) {}
