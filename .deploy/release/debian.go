@@ -32,9 +32,9 @@ var completions = map[string]string{
 
 const settingsFile = "/etc/duva/duva.conf"
 
-// packagedSettings is the conffile that dpkg tracks. It must never change, because dpkg prompts everyone with an edited
-// file when two packages differ in it. Dropping it would cause the same prompt on a downgrade. Instead, postinst
-// replaces it with .deploy/duva.conf in a new installation, which dpkg treats like any other local edit.
+// packagedSettings is the conffile that dpkg tracks. It must never change: if it differed between two packages, dpkg
+// would prompt every user who has edited the file. Dropping it would cause the same prompt on a downgrade. Instead,
+// postinst replaces it with .deploy/duva.conf in a new installation, which dpkg treats like any other local edit.
 //
 //go:embed debian/duva.conf
 var packagedSettings []byte
