@@ -49,7 +49,7 @@ const (
 //	write the answers that are complete
 //	sys.EndBatch()
 //
-// None of these three methods may be called inside a turn.
+// None of these three methods may be called inside a turn, that is, while an actor handles a message.
 func (s *System) BeginBatch() {
 	b, now := &s.batches, s.Elapsed()
 	b.mu.Lock()

@@ -32,9 +32,9 @@ type ledger struct {
 	_    [48]byte
 }
 
-// Book atomically queues messages for several actors of one System. Every turn that starts afterwards, including a
-// Hold, first runs the booked messages of its actors. The messages therefore appear to have all run at the instant of
-// the call, even though no actor waits for another.
+// Book atomically queues messages for several actors of one System. Every later turn (an actor's handling of one
+// message), including a Hold, first runs its actors' booked messages. The messages therefore appear to have all run at
+// the instant of the call, even though no actor waits for another.
 //
 // Book does not wake the actors, so send each of them another message afterwards. It may be called inside a turn, and
 // does not allocate.
@@ -51,7 +51,7 @@ func Book[M any](all []Booking[M]) {
 	l.mu.Unlock()
 }
 
-// CatchUp runs the messages that have been booked since the present turn began. Only the actor itself may call it.
+// CatchUp runs the messages that have been booked since the current turn began. Only the actor itself may call it.
 func (r Ref[M]) CatchUp() { r.a.catchUp() }
 
 func (b *mailbox) book(n *booking) {
@@ -63,7 +63,7 @@ func (b *mailbox) book(n *booking) {
 	}
 }
 
-// catchUp runs the booked messages. The caller must hold the actor's token.
+// catchUp runs the booked messages. The caller must hold the actor's run token, which grants exclusive access.
 func (b *mailbox) catchUp() {
 	if b.booked.Load() != nil || b.agenda != nil {
 		b.runBooked(b.sys.ledger.last.Load())
