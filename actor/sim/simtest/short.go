@@ -8,7 +8,8 @@ import (
 // shortDivisor is the factor by which a short run shrinks the numbers of seeds and random rounds.
 const shortDivisor = 10
 
-// Short reports whether the tests should run their short versions. This is the default unless TEST_LENGTH=long is set.
+// Short reports whether the tests should run their short versions. They do unless TEST_LENGTH=long is set, and always
+// with -short.
 func Short() bool { return testing.Short() || os.Getenv("TEST_LENGTH") != "long" }
 
 // Rounds returns n, the number of seeds or rounds of a random test. In a short run it returns a tenth of n, rounded up.
