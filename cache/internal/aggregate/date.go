@@ -41,8 +41,8 @@ func startOfMonth(t time.Time) int64 {
 	return time.Date(t.Year(), t.Month(), 1, 0, 0, 0, 0, time.UTC).Unix()
 }
 
-// layout evaluates the second operand as a time layout. It returns false if the operand is null or missing, or if the
-// row's work limit is exceeded.
+// layout evaluates the optional second operand as a time layout, which defaults to isoLayout. It returns false if the
+// operand is Null or Missing, or if the pipeline has failed, for example by exceeding the row's work limit.
 func (c call) layout() (string, bool) {
 	layout, ok := c.textOr(1, isoLayout)
 	c.spend(4 * valueWork * len(layout))

@@ -21,9 +21,9 @@
 //
 // # Design
 //
-// Shards could aggregate locally and send only their groups. But a shard is read in slices, and must retract the rows
-// of documents that change in between, which is impossible for MIN or COUNT_DISTINCT. One node therefore runs all the
-// steps.
+// Shards could aggregate locally and send only their groups. But a shard is read in time slices, and must retract the
+// rows of documents that change in between, which is impossible for MIN or COUNT_DISTINCT. One node therefore runs all
+// the steps.
 //
 // Sorting uses heaps, because a heapsort can pause after any row.
 package aggregate

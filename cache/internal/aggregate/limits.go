@@ -13,7 +13,7 @@ const (
 const (
 	maxRows    = 1_000_000 // rows or groups held by one step
 	maxBytes   = 256 << 20 // memory held by all steps together
-	maxRowWork = 1e8       // work for one row, which cannot be split into slices
+	maxRowWork = 1e8       // work for one row, which cannot be interrupted
 )
 
 var (

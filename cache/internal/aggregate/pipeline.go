@@ -36,7 +36,7 @@ type holder interface {
 
 // meter tracks a pipeline's work and memory, and records its first error.
 type meter struct {
-	left  int // work remaining in this slice
+	left  int // work remaining in this call to Advance
 	bytes int
 	err   error
 }
@@ -80,7 +80,7 @@ type Pipeline struct {
 func New(steps []Step) *Pipeline {
 	p := new(Pipeline)
 	var sorted *Sort // the step that ordered the rows, or nil if they are unordered
-	complete := true // no step since sorted drops rows
+	complete := true // no step after sorted drops rows
 	for _, step := range append(slices.Clip(steps), &p.output) {
 		limit, limits := step.(*Limit)
 		if sorted == nil && (limits || step == &p.output) {

@@ -52,7 +52,7 @@ var goLayouts = map[byte]string{
 // directive is one element of a layout: a conversion or a literal byte.
 type directive struct {
 	letter byte
-	flag   byte // padding flag, or 0 if letter is a literal
+	flag   byte // padding flag ('0' by default), or the zero byte if letter is a literal
 }
 
 // cutDirective splits off the first directive in layout, which must not be empty.
