@@ -38,7 +38,7 @@ func LoadChunkGrowth(c *module.Call) int {
 	return layers[len(layers)-1].end()
 }
 
-// growth returns the bytes that the filter at the call's key will grow by.
+// growth returns an upper bound on the bytes that the call will add to the filter at its key.
 func growth(c *module.Call, o options) (bytes int) {
 	if v, ok := c.Find(0, Type); ok {
 		bytes, _ = filter{v}.growth(c, &o)
@@ -47,8 +47,8 @@ func growth(c *module.Call, o options) (bytes int) {
 }
 
 // growth returns the size and number of the layers that a call must add to hold its new items, including the first
-// layer if the filter does not exist. An estimate cannot run in slices, so it looks up only as many items as a short
-// command would, and assumes that the rest are new.
+// layer if the filter does not exist. An estimate cannot pause, so it looks up only as many items as a short command
+// would, and assumes that the rest are new.
 func (f filter) growth(c *module.Call, o *options) (bytes, layers int) {
 	s, wanted := f.summary(), uint64(len(o.items))
 	if s.layers > 0 && wanted <= s.last.room() || s.layers == 0 && o.noCreate {

@@ -42,7 +42,7 @@ const (
 
 var le = binary.LittleEndian
 
-// newLayer returns an empty layer for a filter that already has before layers. It returns false if the layer is too
+// newLayer returns an empty layer. before is the number of layers that precede it. It returns false if the layer is too
 // large to store.
 func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 	if rate <= 0 || capacity > maxCount {
