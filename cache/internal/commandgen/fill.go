@@ -7,8 +7,8 @@ import (
 
 // Random commands alone would rarely build a large value. This file generates commands that do.
 
-// renew returns commands that give key a new value of the current group's type, and also rewrite one of the SORT weight
-// keys.
+// renew returns commands that give key a new value of the type that the current command group operates on. They also
+// rewrite one of the SORT weight keys.
 func (g *Generator) renew(key string) []Command {
 	commands := []Command{{"del", key}}
 	for _, c := range g.fill(key) {

@@ -149,7 +149,7 @@ func (g *Generator) burst() (commands []Command) {
 	return commands
 }
 
-// row picks a command. It prefers commands in the current group, and commands that run in slices.
+// row picks a command. It prefers commands in the current group, and long-running commands that run in time slices.
 func (g *Generator) row() *row {
 	for {
 		r, rarity := pick(g, rows()...), 400

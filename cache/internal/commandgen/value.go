@@ -149,7 +149,7 @@ func (g *Generator) number(limit int) int {
 	return g.skewed(limit)
 }
 
-// elementAt returns element number n. Some elements are longer than a container's leaf, or than a cell.
+// elementAt returns element number n. Some elements are too long for a container's leaf node, or for a slab cell.
 func (g *Generator) elementAt(n int) string {
 	switch {
 	case g.texts == 0 || n%g.texts != 0:
@@ -162,7 +162,7 @@ func (g *Generator) elementAt(n int) string {
 	return "element " + itoa(n) + g.suffix
 }
 
-// bytes returns an incompressible string of n bytes.
+// bytes returns a string of n bytes that LZF cannot compress.
 func (g *Generator) bytes(n int) string {
 	const period = 9973 // a prime larger than LZF's window
 	b := make([]byte, min(n, period))
