@@ -23,10 +23,10 @@ type call struct {
 	staged []staged
 	batch  []byte // the new documents that staged refers to
 
-	slices   int  // number of slices of work so far
+	slices   int  // number of time slices used so far
 	replied  int  // total size of the strings in the reply
 	grown    int  // bytes that JSON.MSET adds to documents beyond the size of its arguments
-	deferred bool // the command must return early, and will be rerun as a job
+	deferred bool // the command must return early, and will be rerun as a job, which can pause between slices
 }
 
 func newCall() module.Workspace {
@@ -75,7 +75,7 @@ func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
 
 const (
 	effortPerWork = 8         // jsondoc effort per unit of work in module.Keyspace.Pause
-	inlineSlices  = 8         // a command that needs this many jsondoc slices becomes a job
+	inlineSlices  = 8         // a command that uses this many time slices becomes a job
 	largeBytes    = 256 << 10 // a command that reads a document of this size also becomes a job
 )
 

@@ -13,6 +13,6 @@
 //
 // # Long commands
 //
-// A command on a large document runs in slices. So does one whose path turns out to be costly: after a few slices of
-// work it stops, and starts again as a job.
+// A command on a large document runs as a job, which lets other commands run between its time slices. A command whose
+// path turns out to be costly stops after a few slices of work, and starts again as a job.
 package json

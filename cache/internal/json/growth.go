@@ -7,8 +7,7 @@ import (
 	"duva/cache/internal/module"
 )
 
-// A growth estimate cannot run in slices, so it skips documents and paths that would take more than about a
-// millisecond.
+// A growth estimate cannot pause, so it skips documents and paths that would take more than about a millisecond.
 const (
 	estimatedBytes  = 1 << 20
 	estimatedEffort = 2 << 20
