@@ -92,7 +92,7 @@ func (m Match) child(c *Cursor) Match {
 	return Match{lead: m.start + int32(c.lead), start: m.start + int32(c.start), end: m.start + int32(c.end), depth: m.depth + 1}
 }
 
-// apply follows the step next from each child of parent that selector selects.
+// apply continues the path at step next, from each child of parent that selector selects.
 func (f *finder) apply(selector *node, next ref, parent Match) {
 	f.Spend(valueEffort)
 	switch isArray := f.doc[parent.start] == '['; {
@@ -146,7 +146,7 @@ func elementAt(array Match, start int32) Match {
 
 // slice selects elements as in RFC 9535, section 2.3.4.2.
 func (f *finder) slice(s *node, next ref, array Match) {
-	// A slice with forward bounds needs no elements past its end.
+	// With a positive stride and non-negative bounds, we can stop scanning at the end of the slice.
 	bounded := s.stride > 0 && s.to >= 0 && (s.from >= 0 || s.from == unbounded)
 	base, n := len(f.starts), int32(0)
 	for c := f.Children(f.doc[array.start:]); (!bounded || n < s.to) && c.Next(); n++ {

@@ -59,7 +59,7 @@ func compareNames(a, b Value) int {
 	return bytes.Compare(a, b)
 }
 
-// find returns the member with a name, or nil.
+// find returns the member with the given name, or nil.
 func (x *memberIndex) find(name Value) *member {
 	x.w.Spend(valueEffort * bits.Len(uint(len(x.order))))
 	i, found := slices.BinarySearchFunc(x.order, name, func(at int32, name Value) int {

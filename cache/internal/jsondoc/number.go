@@ -11,7 +11,7 @@ import (
 	"duva/cache/internal/portablemath"
 )
 
-// These errors occur when the result of Add or Multiply cannot be stored.
+// These errors occur when the result of Add, Multiply or Power cannot be stored.
 var (
 	ErrOverflow   = errors.New("numeric overflow: the result does not fit an integer of 64 bits; write the operand with a fraction, such as 2.0, to compute with floating point")
 	ErrNotANumber = errors.New("result is not a number: it is beyond the range of floating point")
