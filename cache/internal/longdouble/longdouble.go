@@ -23,7 +23,7 @@ const (
 	maxExponent = 1 << 20
 )
 
-// The largest and smallest finite numbers. They must not be modified.
+// The most positive and most negative finite numbers. They must not be modified.
 var (
 	Greatest = scaleBinary(new(big.Int).SetUint64(1<<longDoubleBits-1), longDoubleMaxExp-longDoubleBits)
 	Least    = new(big.Float).Neg(Greatest)
@@ -102,8 +102,8 @@ func parseDigits(b []byte, base int, mark byte) *big.Float {
 
 const wordDigits = 19 // decimal digits that always fit into 64 bits
 
-// divideDigits is a fast path for scaleDecimal. It takes up to wordDigits digits, the last fraction of which follow the
-// point.
+// divideDigits is a fast path for scaleDecimal, for at most wordDigits digits. fraction is the number of digits after
+// the point.
 func divideDigits(digits []byte, fraction int) *big.Float {
 	n, power := uint64(0), uint64(1)
 	for _, d := range digits {
@@ -213,7 +213,7 @@ func appendPlaces(dst []byte, f *big.Float) []byte {
 
 	// The scaled fraction has up to 121 bits. The bits above shift are the digits, and the rest determine the rounding.
 	high, low := bits.Mul64(mantissa-whole<<shift, scale)
-	var digits, rest, behind uint64 // the top bit of rest is worth half a digit
+	var digits, rest, behind uint64 // the top bit of rest is worth half a unit in the last place
 	if shift < 64 {
 		digits, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
 	} else {
