@@ -19,7 +19,7 @@ func Tan(x float64) float64 {
 	return sign * tan
 }
 
-// divide returns the quotient of two pairs as a pair.
+// divide returns the quotient of two double-double pairs (see trig.go) as a pair.
 func divide(a, aLow, b, bLow float64) (quotient, low float64) {
 	q := a / b
 	return add(q, (math.FMA(-q, b, a)+math.FMA(-q, bLow, aLow))/b)
