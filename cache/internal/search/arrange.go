@@ -13,7 +13,7 @@ type arrangement struct {
 	sort    *aggregate.Sort
 	page    *aggregate.Limit
 	hasMax  bool // the SORTBY has a MAX
-	settled bool // a FILTER has run since, so a later LIMIT applies to the rows that remain
+	settled bool // a FILTER follows them, so a later LIMIT applies to the rows that remain
 }
 
 // limit adds a LIMIT.

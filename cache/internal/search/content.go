@@ -38,9 +38,9 @@ func (s *Search) load(h *hit) {
 	s.grow(h.size() - size)
 }
 
-// postpones reports whether loading the current index's hits is deferred to the end of the slice. By then, hits from
-// later shards will have displaced most of them. The deferred work cannot be split into slices, so it is limited to a
-// few small values. It also excludes queries that would still need the index to compute distances or scores.
+// postpones reports whether loading the current index's hits is deferred to the end of the time slice. By then, hits
+// from later shards will have displaced most of them. The deferred work cannot be interrupted, so it is limited to a
+// few small values. Queries that would still need the index to compute distances or scores never defer.
 func (s *Search) postpones() bool {
 	return s.q.keep() <= usualHits && !s.scan.index.large && len(s.q.vectors) == 0 && (s.q.ranked || !s.q.withScores)
 }

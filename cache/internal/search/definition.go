@@ -408,8 +408,8 @@ func (f *field) foldsCase() bool {
 	return f.typ != numericField && f.has("SORTABLE") && !f.has("UNF") && !f.caseSensitive
 }
 
-// sortText returns the sort key for a TAG or TEXT value. As in Redis, sorting is case-sensitive unless the field is
-// SORTABLE.
+// sortText returns the sort key for a TAG or TEXT value. As in Redis, only a SORTABLE field can sort
+// case-insensitively; see foldsCase.
 func (f *field) sortText(value []byte) []byte {
 	if f.foldsCase() {
 		return appendLower(nil, value)

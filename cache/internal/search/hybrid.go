@@ -34,7 +34,7 @@ type fusion struct {
 type vsimClause struct {
 	vectorClause
 	parameter string
-	k         int // the constant none for a RANGE query
+	k         int // K of KNN; for a RANGE query, the constant none
 	filter    []byte
 }
 

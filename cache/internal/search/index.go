@@ -32,12 +32,12 @@ type Index struct {
 
 	length      int // total length of all documents; see Definition.length
 	recordBytes int
-	large       bool    // some value has taken more than about 30 µs to read
+	large       bool    // some value was large enough to take more than about 30 µs to read
 	fetched     byte    // keeps the compiler from optimizing away the reads in prefetch
 	failure     failure // the last indexing failure, until its key changes
 
 	// recent is a ring buffer of the most recently changed documents, indexed by changes modulo its length. Searches
-	// that span several slices read it. It is nil until there has been such a search.
+	// that span several time slices read it. It is nil until there has been such a search.
 	recent  *[recentChanges]uint32
 	changes uint64
 }
@@ -153,7 +153,7 @@ func (x *Index) Update(r *Reader, key []byte) (work int) {
 	return 2 * lookupWork
 }
 
-// put indexes the open key. If known is true, the key already has the document number doc.
+// put indexes the key that r has open. If known is true, the key already has the document number doc.
 func (x *Index) put(r *Reader, key []byte, doc uint32, known bool) (work int) {
 	if !known {
 		doc = x.allocate()
@@ -172,7 +172,7 @@ func (x *Index) put(r *Reader, key []byte, doc uint32, known bool) (work int) {
 	return work + len(r.value.JSON)
 }
 
-// remove deletes the document of the open key.
+// remove deletes doc, the document for the key that r has open.
 func (x *Index) remove(r *Reader, doc uint32) (work int) {
 	work = x.replace(r, doc, nil, 0)
 	x.keys.delete(entryOf(r.value.KeyHash, doc))

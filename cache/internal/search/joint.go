@@ -2,9 +2,9 @@ package search
 
 import "math"
 
-// Joint is the state of a search across the indexes of a shard that is about to split, between which documents can
-// move. It visits their candidates over many slices, but finishes all the indexes in a single slice. The result is
-// therefore exact as of that slice, just as for a single index.
+// Joint is the state of a search in a shard that is about to split. Such a shard has several indexes, and documents can
+// move between them. The search visits their candidates over many time slices, but finishes all the indexes in a single
+// slice. The result is therefore exact as of that slice, just as for a single index.
 type Joint struct{ scans []scan }
 
 // Step is like Search.Step, but for all of a shard's indexes.

@@ -20,7 +20,7 @@ const (
 	maxVectors     = 16        // vector clauses
 	maxHits        = 100_000   // hits up to the end of the LIMIT page; also the K of KNN
 	maxResultBytes = 256 << 20 // total size of the hits' keys, sort keys and contents
-	maxMatchWork   = 1e9       // work to test one document, which cannot be split into slices
+	maxMatchWork   = 1e9       // work to test one document, which cannot be interrupted
 
 	maxEdits        = 3 // edit distance of a fuzzy word
 	maxFuzzyLetters = 100
@@ -31,7 +31,7 @@ const (
 	maxSteps    = 128
 	maxColumns  = 1024 + commonColumns
 	maxSortKeys = 8      // each may be followed by a direction
-	maxWindow   = 10_000 // WINDOW of COMBINE; the lists are fused in a single slice
+	maxWindow   = 10_000 // WINDOW of COMBINE; fusing the lists cannot be interrupted
 )
 
 // Values above these limits are silently clamped.
@@ -42,7 +42,7 @@ const (
 
 // Work is counted in units of about a nanosecond.
 const (
-	// SliceWork is the work budget for one slice of a search or an index build.
+	// SliceWork is the work budget for one time slice of a search or an index build.
 	SliceWork = 200_000
 
 	lookupWork = 300 // finding a key in the keyspace, or an entry in a tree

@@ -41,7 +41,7 @@ const (
 	opWeight
 	opWord
 	opWords  // a word with a wildcard, or any words in a literal search (see Round)
-	opPhrase // words holds the first word, and operands holds all words
+	opPhrase // node.words holds the first word, and node.operands holds all words
 	opFuzzy
 	opKeys
 	opTags

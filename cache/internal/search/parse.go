@@ -138,7 +138,7 @@ func (p *parser) intersection(scope *[]int) (n *node, several bool) {
 	var prefix byte // the previous operand's prefix operator
 	for outer := *scope; p.seesOperand(); {
 		next := p.prefix()
-		if prefix != 0 && p.q.dialect == 1 { // in dialect 1, a prefix extends to the next equal prefix or ~
+		if prefix != 0 && p.q.dialect == 1 { // in dialect 1, a prefix applies until the same prefix or ~ follows
 			if next != prefix && next != '~' {
 				return p.fail(ambiguous), false
 			}

@@ -37,7 +37,7 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 	for _, q := range c.requests {
 		q.planScores(a)
 		q.parameters = nil
-		// Release 0.3.0 computes different lengths for Chinese documents.
+		// Release 0.3.0 does not split Chinese text into characters, so its document lengths and scores differ.
 		q.revised = q.revised || d.isChinese() && (q.ranked || q.surveyed)
 	}
 	return c, a.err
@@ -47,8 +47,9 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 //
 //	request index, 1 for a survey or 0 for a search, then for a search the statistics as float64
 //
-// An empty Round means a literal search, the only kind that all nodes support below feature level 5. In a literal
-// search, words are not stemmed, all scores are 1, and ties are broken by ascending key.
+// A survey collects the statistics for scoring before the search runs. An empty Round means a literal search, the only
+// kind that all nodes support below feature level 5. In a literal search, words are not stemmed, all scores are 1, and
+// ties are broken by ascending key.
 //
 // Each node parses the command independently. A request is called revised if release 0.3.0 would find different rows
 // for it. Its rounds start with revisedMark, so that during a rolling upgrade it fails instead of mixing the two
@@ -168,7 +169,8 @@ func (s *Search) normalize() {
 	}
 }
 
-// Finish runs one slice of the aggregation steps that follow the last round, and reports whether the reply is ready.
+// Finish runs the aggregation steps that follow the last round for one time slice, and reports whether the reply is
+// ready.
 func (q *Query) Finish() (done bool) {
 	s, t := q.present(), q.command.table
 	if t == nil || s.result.err != "" {

@@ -42,7 +42,7 @@ type Reader struct {
 
 	value Value // the open key's value
 	json  jsondoc.Workspace
-	kind  jsondoc.Kind // kind of the last JSON value that the first method returned
+	kind  jsondoc.Kind // kind of the last JSON value that Reader.first returned
 
 	record    []byte
 	chinese   bool        // the record is for a Chinese index
@@ -279,7 +279,7 @@ func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
 	}
 }
 
-// foundNumber reports whether the value that first has just returned for a column counts as a number.
+// foundNumber reports whether the value that Reader.first has just returned for column c counts as a number.
 func (r *Reader) foundNumber(c *column) bool {
 	return c.numeric || c.path != nil && r.kind == jsondoc.Number
 }
@@ -302,7 +302,8 @@ func (r *Reader) formatWhole(text []byte, f float64) []byte {
 	return r.digits
 }
 
-// all returns a JSON array of all the matches at l. It is used instead of first in dialect 3.
+// all returns a JSON array of all the matches at l. In dialect 3 and later, replies contain this array instead of the
+// first match.
 func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
 	matches, err := r.find(l)
 	value = append(value, '[')

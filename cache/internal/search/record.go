@@ -5,12 +5,12 @@ import "encoding/binary"
 // record holds a document's key and the terms of its fields. It is immutable, so searches may retain slices of it.
 //
 //	record    length, key, then for each field of the schema: 0 if it is missing, else length + 1, data;
-//	          if the schema has texts, 4 bytes of Definition.length
+//	          if the schema has indexed TEXT fields, 4 bytes with the document length (see Definition.length)
 //	TAG       for each tag: length, tag
-//	NUMERIC   for each number: 8 bytes of numberKey
-//	GEO       for each place: 8 bytes of its score
-//	TEXT      for each text: appendWords
-//	VECTOR    nothing if it is in a store, else the components of all vectors as float32
+//	NUMERIC   for each number: its numberKey, in 8 bytes
+//	GEO       for each point: its geohash score, in 8 bytes
+//	TEXT      for each string: the output of appendWords
+//	VECTOR    nothing if it is in a vector.Store, else the components of all vectors as float32
 //
 // Lengths are varints. The record of a key that could not be indexed ends after the key.
 type record []byte

@@ -39,7 +39,7 @@ type request struct {
 	scorer       scorer
 	scored       []term
 	ranked       bool // hits are ordered by score
-	surveyed     bool // scoring needs a survey round
+	surveyed     bool // scoring needs statistics from all shards; see survey.go
 	unranked     bool // hits must not be ordered by score
 	unscoredTags bool
 
@@ -62,8 +62,7 @@ type column struct {
 	key      bool // the key name
 	location
 
-	// The remaining fields are used only for cells.
-	numeric, tag bool
+	numeric, tag bool // the column is a NUMERIC or a TAG field of the schema
 	field        int  // index in the schema, if numeric or tag is set
 	allMatches   bool // load all matches of the path, not just the first
 }

@@ -26,7 +26,7 @@ const (
 // rowBuffer holds the rows of one scan.
 type rowBuffer struct {
 	chunks [][]byte
-	places map[uint32]*[placeDocs]rowPlace // row locations in pages, by doc / placeDocs; valid for matched docs
+	places map[uint32]*[placeDocs]rowPlace // where each matched doc's row is; paged by doc / placeDocs
 	page   uint32                          // key in places of the most recently used page
 	recent *[placeDocs]rowPlace            // places[page]
 	spare  []*[placeDocs]rowPlace          // pages left over from earlier scans
@@ -47,7 +47,7 @@ type rowQueue struct {
 	keys [][]byte
 }
 
-// queuedCells is the number of cells at which the queue is flushed. A flush cannot be split into slices.
+// queuedCells is the number of cells at which the queue is flushed. A flush cannot be interrupted.
 const queuedCells = 64
 
 // queueRow loads a match's row, either immediately or in the next batch.

@@ -33,8 +33,8 @@ const (
 	lengthShare = 0.75                  // b
 )
 
-// planScores decides whether the search computes scores, and whether they need a survey. Call it after all other
-// parsing.
+// planScores decides whether the search computes scores, and whether they need a survey, which is a round that first
+// collects statistics from all shards. Call it after all other parsing.
 func (q *request) planScores(a *arguments) {
 	orders := q.knn == none && q.sortField == none && q.sortDistance == none && !q.unranked
 	if q.literal || a.err != nil || !q.withScores && !orders || q.keep() == 0 && !q.streams {

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Search runs one [Round] of a command. It scans the indexes of several shards one after another, in slices, and can
-// merge the results of other searches. No index refers to a Search, so it can be abandoned at any time.
+// Search runs one [Round] of a command. It scans the indexes of several shards one after another, in time slices, and
+// can merge the results of other searches. No index refers to a Search, so it can be abandoned at any time.
 type Search struct {
 	// Slice is the work budget of one slice. Tests lower it.
 	Slice int
@@ -53,7 +53,7 @@ type scan struct {
 	bound   hit
 	bounded bool
 	sorted  bool
-	bytes   int // total size of hits
+	bytes   int // total size of the hits or rows
 }
 
 // spareHits is the number of extra hits that a scan keeps.

@@ -268,8 +268,8 @@ func (t *table) selectsEarly() bool {
 	return true
 }
 
-// earlyRows is the largest page whose selection is pushed down to the shards, because they sort a page in a single
-// slice.
+// earlyRows is the largest page whose selection is pushed down to the shards, because a shard cannot pause while it
+// sorts a page.
 const earlyRows = 2000
 
 // numericField returns the index of the numeric hash field that column holds, or none. JSON fields are excluded because

@@ -52,7 +52,7 @@ func (n *node) hasScore() bool {
 	return n.op == opAll || n.op == opTags || n.isText() || n.op != opNot && slices.ContainsFunc(n.operands, (*node).hasScore)
 }
 
-// survey is the state of a survey in one index. Counts are not corrected if the index changes between slices.
+// survey is the state of a survey in one index. Counts are not corrected if the index changes between time slices.
 type survey struct {
 	index  *Index
 	counts []int  // the last count is incomplete while spans is not empty

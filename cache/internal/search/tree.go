@@ -28,8 +28,8 @@ type tree struct {
 
 // treeNode is a node in a tree. It is a leaf if it has no children.
 type treeNode struct {
-	// lowerBound is at most every entry in this node, and greater than every entry in the previous node. It is
-	// meaningless in the first node of a level.
+	// lowerBound is less than or equal to every entry in this node, and greater than every entry in the previous node.
+	// It is meaningless in the first node of a level.
 	lowerBound entry
 	count      int
 	entries    []entry
@@ -218,8 +218,8 @@ func (t *tree) deleteBelow(n *treeNode, e entry) {
 	}
 }
 
-// merge merges children i and i+1 of parent if both exist and the result would not be nearly full. It reports whether
-// it did.
+// merge merges children i and i+1 of parent if both exist, and either one is empty or the result would not be nearly
+// full. It reports whether it did.
 func (t *tree) merge(parent *treeNode, i int) bool {
 	if i < 0 || i+1 == len(parent.children) {
 		return false

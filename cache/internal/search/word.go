@@ -13,8 +13,8 @@ import (
 // A query word expands to up to three terms, called its forms. The comments show the forms of "running".
 const (
 	written   = iota // "running"
-	inflected        // the marked stem, which "runs" and "running" share
-	bare             // "run"
+	inflected        // stemMark plus the stem, which "runs" and "running" share
+	bare             // "run", the stem as a word of its own
 	forms
 )
 
@@ -95,7 +95,7 @@ func wordWith(data, root []byte) int {
 	return -1
 }
 
-// inflects reports whether the document word found has the same stem as w.
+// inflects reports whether found, a word from a document, has the same stem as w.
 func (s *Search) inflects(w *word, found []byte) bool {
 	for _, known := range w.inflections {
 		if bytes.Equal(known.word, found) {
