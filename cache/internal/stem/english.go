@@ -41,9 +41,9 @@ func Append(dst, text []byte) []byte {
 // Root returns the prefix that all words with the given stem share, except for words that start with an apostrophe.
 func Root(stem []byte) []byte {
 	switch n := len(stem); {
-	case n > 2 && bytes.HasSuffix(stem, []byte("ie")): // dying
+	case n > 2 && bytes.HasSuffix(stem, []byte("ie")): // as in "die", the stem of "dying"
 		return stem[:n-2]
-	case n > 1 && isAny(stem[n-1], "eily"): // hoping, happy, sensibility, skies
+	case n > 1 && isAny(stem[n-1], "eily"): // as in the stems of hoping, happy, sensibility and skies
 		return stem[:n-1]
 	}
 	return stem
@@ -125,7 +125,7 @@ func endsShort(s []byte) bool {
 	return n == 2 || !isVowel(s[n-3]) && !isAny(s[n-1], "wxY")
 }
 
-// removePlural implements steps 0 and 1a.
+// removePlural implements steps 0 and 1a of the Porter2 algorithm.
 func (w *word) removePlural() {
 	w.replace(w.ends("'s'", "'s", "'"), "")
 	switch n := len(w.letters); {

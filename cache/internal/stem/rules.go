@@ -15,7 +15,7 @@ var (
 	// R1 begins after these prefixes, so that words such as "general" and "generous" keep different stems.
 	wholePrefixes = strings.Fields("arsen commun emerg gener inter later organ past univers")
 
-	// These keep their -eed or -ing, because the resulting words are not participles.
+	// After these prefixes, -eed or -ing is kept, because words such as "succeed" and "evening" are not participles.
 	keepEed = strings.Fields("succ proc exc")
 	keepIng = strings.Fields("even cann inn earr herr out")
 )
@@ -45,7 +45,7 @@ func newStep(plain string, rules ...rule) *step {
 	return &s
 }
 
-// Steps 2, 3 and 4.
+// Steps 2, 3 and 4 of the Porter2 algorithm.
 var (
 	compounds = newStep(`tional>tion enci>ence anci>ance abli>able entli>ent izer>ize ization>ize ational>ate
 		ation>ate ator>ate alism>al aliti>al alli>al fulness>ful ousli>ous ousness>ous iveness>ive iviti>ive
