@@ -2,7 +2,7 @@
 // identifies documents by number, and knows nothing about keys or commands.
 //
 // A [Spec] describes the field and decodes its values. A [Store] holds one vector for each document. A [Search] finds
-// the nearest K of them, or all within a radius, and runs in slices:
+// the nearest K of them, or all within a radius, and runs in short steps:
 //
 //	search := store.Search(vector.Query{Vector: v, K: 10, Radius: vector.Anywhere})
 //	for !search.Step(1 << 20) {

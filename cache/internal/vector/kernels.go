@@ -24,7 +24,7 @@ type kernels struct {
 	// bound is the last step of estimator.estimate. It converts the counts to optimistic distances.
 	bound func(distances *[pageDocs]float32, e *estimator, p *page)
 
-	// smallest returns the smallest distance, or Anywhere if all of them are skip.
+	// smallest returns the smallest distance, or Anywhere if all of them are NaN (see skip).
 	smallest func(distances *[groupDocs]float32) float32
 
 	// firstWithin returns the index of the first distance that is at most limit, or len(distances) if there is none.
