@@ -15,7 +15,8 @@ import (
 )
 
 // Archive holds everything that can be read from the files of a log that is not in use. Unlike a Log, it includes the
-// entries on both sides of any damage, entries that a snapshot already covers, and the files retained by Log.Keep.
+// entries on both sides of any damage, entries that a snapshot already covers, and the files retained by Log.Keep. The
+// entries are grouped into strands, each of which is a contiguous run of one replica's entries.
 type Archive struct {
 	Identity Identity
 	Strands  []*Strand
@@ -98,7 +99,7 @@ func (a *Archive) readSegments(c *collector) error {
 	}
 	err = s.collect(bad)
 	var damage *Damage
-	if errors.As(err, &damage) && bad < 2 { // the snapshots may still be there
+	if errors.As(err, &damage) && bad < 2 { // keep going: snapshots may have survived
 		s.report(damage)
 		err = nil
 	}
@@ -109,7 +110,7 @@ func (a *Archive) readSegments(c *collector) error {
 	return err
 }
 
-// collect reads and applies all flushes, including those that Open would rewrite.
+// collect reads and applies all flushes (batched writes), including the possibly unsynced ones that Open would rewrite.
 func (s *scan) collect(bad int) error {
 	err := s.read(bad)
 	if err == nil {

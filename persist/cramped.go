@@ -10,7 +10,7 @@ import (
 
 // makeRoom frees space on a full disk so that Open can create its first segment. It deletes unfinished snapshots and
 // obsolete or preallocated segments, and truncates the trailing zeros of the remaining segments. It removes nothing
-// that a scan would read, so it is safe to crash partway through.
+// that the startup scan would read, so it is safe to crash partway through.
 func (s *scan) makeRoom() error {
 	l := s.l
 	if err := s.removeUnfinished(); err != nil {

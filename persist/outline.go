@@ -1,7 +1,8 @@
 package persist
 
-// A scan must verify every flush before it can apply the first one. Applying a flush requires only its outline, which
-// is its records without the command payloads. The scan keeps the outlines in memory to avoid reading the log twice.
+// The startup scan must verify every flush (one batched write to the log) before it can apply the first one. Applying a
+// flush requires only its outline, which is its records without the command payloads. The scan keeps the outlines in
+// memory to avoid reading the log twice.
 
 // Outlines are limited to outlineBytes plus 1/outlineDivisor of the bytes scanned. Beyond that, flushes are reread from
 // disk.

@@ -42,12 +42,15 @@ type space struct {
 type Room struct {
 	Long  bool // the log is much longer than the data requires: writes should wait for snapshots to shorten it
 	Short bool // the log has reached its disk limit: writes must wait for snapshots, and fail if that doesn't help
-	Full  bool // the data is too large for the disk, or a segment could not be created: writes must fail
+
+	// Full means that writes must fail: the data is too large for the disk, a segment could not be created, or
+	// snapshots have been failing for too long (see Overfull).
+	Full bool
 
 	Urgent bool // the log is near its limit or has reached its Budget: snapshots must not be postponed
 
 	Entries int64 // bytes left for entries; an entry that deletes keys is allowed even if Full is set
-	Follow  int64 // Entries plus part of the reserve, for small entries from a leader that has slightly more room
+	Follow  int64 // Entries plus part of the reserve, for a follower taking small entries from a leader with more room
 	Last    int64 // Entries plus most of the reserve, for entries that delete all keys; the rest is for startup
 }
 
@@ -95,7 +98,7 @@ func (l *Log) measure(limit int64) {
 		return
 	}
 	segments, snapshots := l.Bytes(), l.snapshots().all
-	if free < 8*(leanBytes+2*snapshots) { // with more space, unfinished files don't matter, and listing is slow
+	if free < 8*(leanBytes+2*snapshots) { // with ample space, skip the slow listing that counts unfinished files
 		yielding := l.kept.size("snap/") // kept snapshots can be released to make room for a large entry
 		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
 	}
@@ -136,7 +139,7 @@ func (l *Log) sizeOfDir(dir string) (bytes int64) {
 	return bytes
 }
 
-// sizes summarizes the sizes of the replicas' current snapshots.
+// sizes holds the total and the maximum size of the replicas' current snapshots.
 type sizes struct{ all, largest int64 }
 
 func (l *Log) snapshots() (s sizes) {

@@ -16,7 +16,7 @@ type Strand struct {
 	Snapshots []Snapshot
 
 	Dropped bool   // the node has deleted the replica, so the group may have any number of later entries
-	Halted  string // cause of the replica's Votes doubt, if any
+	Halted  string // why the replica was halted after damage (see the Votes kind of Doubt); empty if it was not
 	Kept    int64  // time of the latest Log.Keep at which the strand held all of the replica's entries, or 0
 
 	log     *Log

@@ -7,7 +7,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// Sync makes all flushes durable. After an error they may be lost, and the node must stop.
+// Sync makes all flushes (batched writes to the log) durable. After an error they may be lost, and the node must stop.
 //
 // Sync panics if it is called between BeginSync and Synced. The kernel may report an I/O error to only one of two
 // concurrent syncs, and the other would then consider lost flushes durable.
@@ -66,14 +66,15 @@ func (l *Log) Waits() bool {
 	return l.opt.Fsync == FsyncAlways || l.weighty || !l.segment().holds(l.Pending())
 }
 
-// weighs reports whether s must be synced immediately under any fsync policy, which is the case if it changes more than
-// the replica's commands and commit index.
+// weighs reports whether s changes more than the replica's commands and commit index. After such a Save, Flush or Sweep
+// may have to sync under any fsync policy.
 func (m *replica) weighs(s *Save) bool {
 	// A replica that lost a configuration entry would use a different quorum from the rest of its group.
 	if slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Kind == ConfigEntry }) {
 		return true
 	}
-	// Losing a term, vote or doubt could elect the wrong leader, and the other records allow Sweep to delete files.
+	// Losing a term, a vote or a Doubt (a record of possible data loss) could elect the wrong leader. The other records
+	// allow Sweep to delete files.
 	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 || s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
 }
 
