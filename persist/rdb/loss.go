@@ -96,7 +96,7 @@ func (s *skipper) number() {
 	}
 }
 
-// choice reads a length that selects one of n forms.
+// choice reads a length-encoded number that selects one of n encodings.
 func (s *skipper) choice(n uint64) uint64 {
 	form := s.length()
 	if s.err == nil && form >= n {

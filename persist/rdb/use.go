@@ -15,7 +15,7 @@ type Use struct {
 	HasTicks bool
 }
 
-// appendTo appends the parts that lie between the deadline and the type of an item.
+// appendTo appends the idle time and frequency opcodes, which go between an item's expiration time and its type.
 func (u Use) appendTo(dst []byte) []byte {
 	if u.HasIdle && u.HasTicks {
 		dst = appendLength(append(dst, opIdle), uint64(u.Ticks))
