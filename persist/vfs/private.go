@@ -26,7 +26,7 @@ func (d privateDisk) OpenNew(name, model string) (File, error) {
 // makePrivate sets the permissions of a new private file. model may be nil.
 func makePrivate(f *os.File, model fs.FileInfo) {
 	if model == nil {
-		_ = f.Chmod(0o600) // if this fails, the file keeps an even stricter mode from the umask
+		_ = f.Chmod(0o600) // if this fails, the mode is still 0600 or stricter
 		return
 	}
 	mode := fs.FileMode(0o600)
