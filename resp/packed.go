@@ -16,8 +16,8 @@ type Codec interface {
 }
 
 const (
-	// plainPieces is the length, in pieces, that a reply must reach before it uses packed parts. Uncompressed parts are
-	// faster.
+	// plainPieces is the length that a reply must reach before it uses packed parts, in units of a piece (one reply
+	// buffer; see Bounds.Piece). Uncompressed parts are faster.
 	plainPieces = 4
 	// maxPackedBytes bounds the duration of one call to Codec.Pack. Longer values are left uncompressed.
 	maxPackedBytes = 1 << 20
@@ -31,7 +31,8 @@ type packing struct {
 	length int // uncompressed length
 }
 
-// PackWith sets the codec to use for the values that follow. It stays in effect until Reset.
+// PackWith sets the codec to use for the values that follow, until Reset. It has no effect unless the reply already has
+// several parts and can use a Shared.
 func (r *Reply) PackWith(codec Codec) {
 	if r.long && r.canShare() {
 		r.claimed().codec = codec
@@ -112,8 +113,8 @@ func (p *part) packed() *sharedValue {
 	return nil
 }
 
-// packedBefore returns the compressed value that b belongs to, or nil if b is not compressed. b must be the bytes that
-// next has just advanced m past.
+// packedBefore returns the compressed value that b belongs to, or nil if b is not compressed. b must be the result of
+// the call to Reply.next that advanced m.
 func (r *Reply) packedBefore(m Mark, b []byte) *sharedValue {
 	if m.offset != 0 || len(b) == 0 {
 		return nil

@@ -2,9 +2,10 @@ package resp
 
 import "slices"
 
-// A Vital reply must not be replaced by an error, even if it outgrows the machine's memory, and its elements may be too
-// short to compress individually. Such a reply therefore compresses whole buffers (pieces) as they fill up. Unlike a
-// packed value, a packed piece may contain marks, whose offsets refer to the uncompressed bytes.
+// A vital reply (see Reply.Vital) must not be replaced by an error, even if it outgrows the machine's memory, and its
+// elements may be too short to compress individually. Such a reply therefore compresses whole buffers (pieces) as they
+// fill up. Unlike a packed value, a packed piece may have a Mark pointing inside it. The Mark's offset refers to the
+// uncompressed bytes.
 
 // plainVitalPieces is the length, in pieces, at which a Vital reply starts to compress its pieces.
 const plainVitalPieces = 16
