@@ -91,8 +91,8 @@ func (c *Client) Receive() (resp.Value, error) {
 	return v, err
 }
 
-// Read is the source of In. It resets the deadline on every call, because a whole exchange may take longer than the
-// timeout.
+// Read reads from the connection on behalf of In. It resets the deadline on every call, because a whole exchange may
+// take longer than the timeout.
 func (c *Client) Read(b []byte) (int, error) {
 	_ = c.SetReadDeadline(c.deadline()) // Read reports a closed connection
 	return c.Conn.Read(b)
