@@ -15,12 +15,12 @@ const (
 	spareConnections = 64
 
 	// maxPauses limits the delay for each connection beyond that, in units of acceptPause.
-	mostPauses = 10
+	maxPauses = 10
 )
 
 // acceptPace decides whether a listener must wait before it accepts the next connection.
 type acceptPace struct {
-	most   int64 // current limit on open connections, or 0 if the node is not congested
+	limit  int64 // current limit on open connections, or 0 if the node is not congested
 	pauses int   // pauses since the last connection
 }
 
@@ -28,15 +28,15 @@ type acceptPace struct {
 func (p *acceptPace) waits(congested bool, open int64) bool {
 	switch {
 	case !congested:
-		p.most = 0
-	case p.most == 0:
-		p.most = open + spareConnections
-	case open < p.most:
-	case p.pauses < mostPauses:
+		p.limit = 0
+	case p.limit == 0:
+		p.limit = open + spareConnections
+	case open < p.limit:
+	case p.pauses < maxPauses:
 		p.pauses++
 		return true
 	default:
-		p.most = open + 1
+		p.limit = open + 1
 	}
 	p.pauses = 0
 	return false

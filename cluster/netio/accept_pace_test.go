@@ -14,7 +14,7 @@ func TestAListenerWaitsOnlyWhileConnectionsPileUpAtACongestedNode(t *testing.T) 
 	}{
 		"a pool connects":                  {false, 1, 0},
 		"clients connect for each request": {true, 0, 0},
-		"retries leave their connections":  {true, 1, (1000 - spareConnections) * mostPauses},
+		"retries leave their connections":  {true, 1, (1000 - spareConnections) * maxPauses},
 	} {
 		var p acceptPace
 		pauses := 0

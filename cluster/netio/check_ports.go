@@ -25,27 +25,27 @@ import (
 
 // checkPorts returns the errors that startup would get when opening its TCP ports. A port that is in use is only a
 // warning, because the server that holds it may be about to stop.
-func checkPorts(cfg *config.Config) (faults []error) {
+func checkPorts(cfg *config.Config) (errs []error) {
 	var peers []config.Endpoint
 	if cfg.Member() {
 		peers = cfg.PeerEndpoints()
 	}
 	c := portCheck{cfg: cfg, serverRuns: sync.OnceValue(func() bool { return admincli.Responds(cfg) })}
 	c.try("port", cfg.Endpoints())
-	if len(c.opened) == 0 && len(c.faults) == 0 && cfg.UnixSocket == "" {
+	if len(c.opened) == 0 && len(c.errs) == 0 && cfg.UnixSocket == "" {
 		c.add(errors.New("bind: there is no address to listen on"))
 	}
 	c.try("http-port", cfg.HTTPEndpoints())
 	c.try("cluster-port", peers)
 	c.try("sentinel-port", cfg.SentinelEndpoints())
-	return c.faults
+	return c.errs
 }
 
 // portCheck simulates startup, opening one address after another.
 type portCheck struct {
 	cfg    *config.Config
 	opened []opening // the addresses that startup would have opened so far
-	faults []error
+	errs   []error
 
 	serverRuns func() bool // whether a server answers on the client port
 }
@@ -57,9 +57,9 @@ type opening struct {
 }
 
 // add records err, unless it is a duplicate.
-func (c *portCheck) add(fault error) {
-	if !slices.ContainsFunc(c.faults, func(known error) bool { return known.Error() == fault.Error() }) {
-		c.faults = append(c.faults, fault)
+func (c *portCheck) add(err error) {
+	if !slices.ContainsFunc(c.errs, func(known error) bool { return known.Error() == err.Error() }) {
+		c.errs = append(c.errs, err)
 	}
 }
 

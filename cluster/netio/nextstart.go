@@ -53,7 +53,7 @@ func NextSettings(cfg *config.Config, args, env []string) func() (*config.Config
 		if _, err := secrets.ReadRegular(next.ACLFile); onlyAtStart(err) {
 			return nil, errors.ErrUnsupported
 		}
-		if _, fault := secrets.ReadRegular(next.ClusterSecretFile); next.Member() && !onlyAtStart(fault) {
+		if _, readErr := secrets.ReadRegular(next.ClusterSecretFile); next.Member() && !onlyAtStart(readErr) {
 			_, err = ReadSecret(next.ClusterSecretFile)
 		}
 		return next, err

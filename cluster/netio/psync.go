@@ -22,7 +22,7 @@ import (
 const (
 	// replicaTimeout is how long a replica may be silent before its link is closed. Redis sends empty lines while it
 	// loads a dump.
-	replicaSilence = time.Minute
+	replicaTimeout = time.Minute
 
 	// feedPause is the delay after each write that drains the feed, so that each system call carries many commands.
 	feedPause = 2 * time.Millisecond
@@ -32,8 +32,8 @@ const (
 	busyPause = 6 * time.Millisecond
 	busyBytes = 16 << 10
 
-	feedPiece   = 512 << 10 // maximum size of one write
-	mostAckSize = 1 << 10   // a longer command from a replica closes its link
+	feedPiece  = 512 << 10 // maximum size of one write
+	maxAckSize = 1 << 10   // a longer command from a replica closes its link
 )
 
 var (
@@ -174,9 +174,9 @@ func (l *replicaLink) stream(loading bool) error {
 // readAcks reads the replica's input until an error occurs. Like Redis, it never replies.
 func (l *replicaLink) readAcks() error {
 	var input resp.Parser
-	input.SetLimits(resp.Limits{MaxBulk: mostAckSize})
-	for input.Buffered() <= mostAckSize {
-		_ = l.nc.SetReadDeadline(time.Now().Add(replicaSilence))
+	input.SetLimits(resp.Limits{MaxBulk: maxAckSize})
+	for input.Buffered() <= maxAckSize {
+		_ = l.nc.SetReadDeadline(time.Now().Add(replicaTimeout))
 		n, err := l.nc.Read(input.Buffer())
 		if errors.Is(err, io.EOF) {
 			return errReplicaLeft

@@ -19,11 +19,11 @@ import (
 // The files are encrypted with a key that only the spool knows, because an in-memory cluster must leave no data on
 // disk.
 type feedSpool struct {
-	queue  *importio.Spool
-	cancel context.CancelFunc
-	done   chan struct{} // closed when the spool's goroutine exits
-	rest   []byte        // the chunk that the queue rejected; valid once done is closed
-	reveal cipher.Stream // decrypts the queue, and then rest
+	queue   *importio.Spool
+	cancel  context.CancelFunc
+	done    chan struct{} // closed when the spool's goroutine exits
+	rest    []byte        // the chunk that the queue rejected; valid once done is closed
+	decrypt cipher.Stream // decrypts the queue, and then rest
 }
 
 // assumedFree is the free space assumed for a disk that does not report it.
@@ -33,10 +33,10 @@ const assumedFree = 1 << 30
 func (l *replicaLink) startSpool() *feedSpool {
 	n := l.srv.node
 	fits := func(waiting int64) bool { return waiting < cmp.Or(n.DiskFree(), assumedFree) }
-	conceal, reveal := oneTimeCiphers()
+	encrypt, decrypt := oneTimeCiphers()
 	ctx, cancel := context.WithCancel(l.srv.running)
 	queue := importio.NewSpool(n.Config().Dir, fits)
-	s := &feedSpool{queue: queue, cancel: cancel, done: make(chan struct{}), reveal: reveal}
+	s := &feedSpool{queue: queue, cancel: cancel, done: make(chan struct{}), decrypt: decrypt}
 	go func() {
 		defer close(s.done)
 		for piece := make([]byte, feedPiece); ctx.Err() == nil; {
@@ -44,7 +44,7 @@ func (l *replicaLink) startSpool() *feedSpool {
 			if err != nil { // the link will get the same error
 				return
 			}
-			conceal.XORKeyStream(piece, piece[:read])
+			encrypt.XORKeyStream(piece, piece[:read])
 			if _, err := s.queue.Write(piece[:read]); err != nil {
 				s.rest = piece[:read]
 				l.srv.log.Info("buffering further writes to a Redis replica in memory",
@@ -60,7 +60,7 @@ func (l *replicaLink) startSpool() *feedSpool {
 }
 
 // oneTimeCiphers returns a matching pair of stream ciphers with a fresh random key.
-func oneTimeCiphers() (conceal, reveal cipher.Stream) {
+func oneTimeCiphers() (encrypt, decrypt cipher.Stream) {
 	var key, counter [aes.BlockSize]byte
 	rand.Read(key[:])
 	block, _ := aes.NewCipher(key[:]) // fails only for an invalid key length
@@ -86,13 +86,13 @@ func (l *replicaLink) sendSpool(piece []byte) error {
 			s.stop()
 		}
 		if s.queue.Len() == 0 {
-			s.reveal.XORKeyStream(s.rest, s.rest)
+			s.decrypt.XORKeyStream(s.rest, s.rest)
 			_, err := to.Write(s.rest)
 			return err
 		}
 		n, err := s.queue.Read(piece)
 		if err == nil {
-			s.reveal.XORKeyStream(piece, piece[:n])
+			s.decrypt.XORKeyStream(piece, piece[:n])
 			_, err = to.Write(piece[:n])
 		}
 		if err != nil {

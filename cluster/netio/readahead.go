@@ -29,7 +29,7 @@ type readAhead struct {
 
 	timer  *time.Timer
 	source net.Conn // the client's connection
-	// if not nil, the driver holds its read lock, so the goroutine reads from a duplicate descriptor
+	// busy is set if the driver holds the socket's read lock. The goroutine then reads from a duplicate descriptor.
 	busy    syscall.RawConn
 	copied  atomic.Pointer[os.File]
 	ending  atomic.Bool
@@ -89,7 +89,7 @@ func (c *conn) endAhead() {
 	outbound.Signal(a.wake)
 	_ = c.nc.SetReadDeadline(outbound.Past)
 	<-a.stopped
-	// the goroutine may have cleared a deadline that the node set to wake the client
+	// The goroutine may have cleared a deadline that the node set to wake the client.
 	_ = c.nc.SetReadDeadline(outbound.Past)
 	select {
 	case <-a.wake:

@@ -109,10 +109,10 @@ func (s *Sentinel) admit(n *node.Node, nc net.Conn) {
 }
 
 // enter starts a connection's goroutines. It returns false if the port already has limit connections, or is closed.
-func (s *Sentinel) enter(nc net.Conn, most int) bool {
+func (s *Sentinel) enter(nc net.Conn, limit int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= most {
+	if s.closed || len(s.conns) >= limit {
 		return false
 	}
 	s.lastID++

@@ -11,7 +11,7 @@ import (
 // its inbox, where their memory is shared with other subscribers. Bytes in flight do not count, so distant subscribers
 // keep their throughput.
 const (
-	leastUnsent = 128 << 10
+	minUnsent   = 128 << 10
 	usualUnsent = 4 << 20 // the maximum with the default net.ipv4.tcp_wmem
 
 	tcpNotSentLowWater = 25 // TCP_NOTSENT_LOWAT in linux/tcp.h
@@ -24,7 +24,7 @@ func unsentLimit(maxMemory, subscribers int64) int {
 	if maxMemory == 0 || share >= usualUnsent {
 		return 0
 	}
-	return int(max(share, leastUnsent))
+	return int(max(share, minUnsent))
 }
 
 // noticeSubscriber is called after a client's commands. It limits the client's socket after its first subscription.

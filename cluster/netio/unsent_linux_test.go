@@ -61,5 +61,5 @@ func TestOnlyManySubscribersOfASmallCacheGetSmallerSockets(t *testing.T) {
 	assert.Zero(t, unsentLimit(256<<20, 1))
 	assert.Zero(t, unsentLimit(8<<30, 50))
 	assert.Equal(t, 1<<20, unsentLimit(256<<20, 8))
-	assert.Equal(t, leastUnsent, unsentLimit(256<<20, 1000))
+	assert.Equal(t, minUnsent, unsentLimit(256<<20, 1000))
 }

@@ -65,7 +65,7 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 	case !cfg.AppendOnly && missing == nil && !a.changed.After(dump.ModTime()):
 		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
 	case err != nil:
-		return nil, nil, a.fault(a.name, err)
+		return nil, nil, a.wrapError(a.name, err)
 	default:
 		return a, nil, nil
 	}
@@ -75,7 +75,7 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 func (a *AppendOnly) path(name string) string { return filepath.Join(a.cfg.Dir, name) }
 
 // wrapError adds the file name and a workaround to err.
-func (a *AppendOnly) fault(name string, err error) error {
+func (a *AppendOnly) wrapError(name string, err error) error {
 	return fmt.Errorf("cannot take over the append-only files of Redis: %s: %w. No file has changed; to start without these keys, move %s away", name, err, a.name)
 }
 
@@ -169,18 +169,18 @@ func (a *AppendOnly) replay(ctx context.Context,
 		left, err := a.read(ctx, r, name)
 		switch {
 		case err != nil:
-			return nil, nil, a.fault(name, err)
+			return nil, nil, a.wrapError(name, err)
 		case left > 0 && i < len(a.files)-1:
-			return nil, nil, a.fault(name, io.ErrUnexpectedEOF)
+			return nil, nil, a.wrapError(name, io.ErrUnexpectedEOF)
 		case left > 0 && !a.cfg.AOFLoadTruncated:
-			return nil, nil, a.fault(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
+			return nil, nil, a.wrapError(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
 		case left > 0:
 			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed "+
 				"this write", left, name))
 		}
 	}
-	if err := allowsDatabase(a.cfg, r.LastDatabase()); err != nil {
-		return nil, nil, a.fault(a.name, err)
+	if err := checkDatabase(a.cfg, r.LastDatabase()); err != nil {
+		return nil, nil, a.wrapError(a.name, err)
 	}
 	for _, module := range r.Modules {
 		remedy := "Duva does not have this module"

@@ -39,7 +39,7 @@ func (m *importing) load(dump *io.SectionReader) error {
 	if m.early, err = early.finish(); err != nil {
 		return err
 	}
-	return m.idle()
+	return m.waitIdle()
 }
 
 // check returns an error if the dump must not be loaded. Otherwise it returns FT.CREATE commands for the indexes whose
@@ -56,9 +56,9 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 		}
 		return m.checkAbsent(db, key)
 	}
-	keys, left, err := importer.CheckLosses(rewound(dump), dump.Size(), m.target, absent, m.lose)
+	keys, left, err := importer.CheckLosses(rewound(dump), dump.Size(), m.target, absent, m.noteLoss)
 	if err == nil {
-		err = m.idle()
+		err = m.waitIdle()
 	}
 	if err != nil {
 		return nil, err
@@ -204,8 +204,8 @@ func (m *importing) apply() error {
 
 // replied handles the result of a lane's command. errText is "" on success. For an existence check (see checkAbsent),
 // success means that the key exists.
-func (m *importing) replied(job *laneJob, fault string) {
-	if fault != "" && m.skips == nil && m.repeatsLibraryChange(job, fault) {
+func (m *importing) replied(job *laneJob, errText string) {
+	if errText != "" && m.skips == nil && m.repeatsLibraryChange(job, errText) {
 		return
 	}
 	m.mu.Lock()
@@ -217,18 +217,18 @@ func (m *importing) replied(job *laneJob, fault string) {
 	}
 	switch {
 	case job.result != nil:
-		job.result(job.number, fault)
-	case job.checks && fault == "":
+		job.result(job.number, errText)
+	case job.checks && errText == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
 		key := args[len(args)-1]
 		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it", key)
 	case job.checks:
-		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
-	case m.skips != nil && m.skips.settles(command, fault):
+		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", errText)
+	case m.skips != nil && m.skips.handleReply(command, errText):
 	case m.stream != nil:
-		err = m.plan.Ended(job.db, command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.Node.Now()})
-	case fault != "": // a restore has no stream, so no command can arrive late
-		err = m.plan.Failed(job.db, command, fault)
+		err = m.plan.Ended(job.db, command, importer.Result{Fault: errText, Sent: job.queued, Came: m.srv.Node.Now()})
+	case errText != "": // a restore has no stream, so no command can arrive late
+		err = m.plan.Failed(job.db, command, errText)
 	}
 	if err != nil {
 		m.endLocked(importFailed, err)
@@ -273,9 +273,9 @@ func (m *importing) await(until time.Time, done func() bool) error {
 }
 
 // waitIdle waits until the lanes have received all replies.
-func (m *importing) idle() error { return m.idleBy(time.Time{}) }
+func (m *importing) waitIdle() error { return m.waitIdleUntil(time.Time{}) }
 
-func (m *importing) idleBy(until time.Time) error {
+func (m *importing) waitIdleUntil(until time.Time) error {
 	return m.await(until, func() bool {
 		for _, l := range m.lanes {
 			if _, busy := l.oldest(); busy {

@@ -37,7 +37,7 @@ func isOwnBackup(cfg *config.Config) bool {
 }
 
 // checkIgnoredBackup returns an error if a backup of a different log has appeared since the last startup.
-func ignoredBackup(cfg *config.Config) error {
+func checkIgnoredBackup(cfg *config.Config) error {
 	noted, known := notedBackup(cfg)
 	if stamp := backupStamp(cfg); !known || stamp == "" || stamp == noted || isOwnBackup(cfg) {
 		return nil
@@ -49,7 +49,7 @@ func ignoredBackup(cfg *config.Config) error {
 
 // noteBackup checks the RDB file at startup, and records its stamp for the next startup. See CheckDirectory for logged.
 func noteBackup(cfg *config.Config, logged bool) error {
-	if err := ignoredBackup(cfg); logged && err != nil {
+	if err := checkIgnoredBackup(cfg); logged && err != nil {
 		return err
 	}
 	noted, known := notedBackup(cfg)

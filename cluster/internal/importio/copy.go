@@ -14,7 +14,7 @@ import (
 )
 
 // copyBatchSize is the number of keys fetched in one request to the source.
-const copiedAtOnce = 128
+const copyBatchSize = 128
 
 // copyKeys copies the current values of keys from the source. read is readDump or readText. sourceTimeout applies to
 // each key separately. With force, a key whose value this server cannot store is left unchanged instead of causing an
@@ -25,7 +25,7 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
 		c.Out = outbound.AppendFetch(c.Out, read, []byte(key.Name))
 	}
-	deadline := func() time.Time { return time.Now().Add(sourceSilence) }
+	deadline := func() time.Time { return time.Now().Add(sourceTimeout) }
 	if err := c.Send(c.Out, deadline()); err != nil {
 		return err
 	}
@@ -37,14 +37,14 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 		if _, err := c.Reply(); err != nil {
 			return err
 		}
-		found, fault, err := c.ReadFetch()
+		found, keyErr, err := c.ReadFetch()
 		if err != nil {
 			return err
 		}
 		if read == readText {
-			found, fault = asDump(found, fault)
+			found, keyErr = asDump(found, keyErr)
 		}
-		if err = fault; err == nil {
+		if err = keyErr; err == nil {
 			err = m.copyKey(key, found)
 		}
 		if errors.Is(err, rdb.ErrType) && m.target.SkipUnknown {

@@ -130,7 +130,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 	case files != nil:
 		return files.Check()
 	case logged:
-		return append(warnings, unloadedDump(cfg)...), ignoredBackup(cfg)
+		return append(warnings, unloadedDump(cfg)...), checkIgnoredBackup(cfg)
 	case cfg.Member() && !cfg.Cluster: // the node only joins a cluster, so it loads no dump
 		return warnings, nil
 	}
@@ -162,7 +162,7 @@ func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
 			return nil
 		}
 		if err == nil {
-			err = allowsDatabase(cfg, db)
+			err = checkDatabase(cfg, db)
 		}
 		if err != nil {
 			return err
@@ -171,7 +171,7 @@ func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
 }
 
 // checkDatabase returns an error if db is not one of the configured databases.
-func allowsDatabase(cfg *config.Config, db int) error {
+func checkDatabase(cfg *config.Config, db int) error {
 	if db >= cfg.Databases {
 		return fmt.Errorf("there are keys in database %d, but the setting databases is %d", db, cfg.Databases)
 	}
@@ -212,7 +212,7 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 
 const (
 	redisDumpSuffix = datadir.RedisSuffix // appended to the name of a preserved Redis dump
-	mostRedisDumps  = 100                 // with this many preserved dumps, the server's own save fails
+	maxRedisDumps   = 100                 // with this many preserved dumps, the server's own save fails
 )
 
 // dumpKeeper is a vfs.Disk that preserves a Redis dump under another name before a new dump replaces it.
@@ -283,8 +283,8 @@ func (k *dumpKeeper) keep(dump string) error {
 	}
 	for n := 1; k.kept == ""; n++ {
 		name := dump + redisDumpSuffix
-		if n > mostRedisDumps {
-			return fmt.Errorf("there are %d files %s*: move them away", mostRedisDumps, name)
+		if n > maxRedisDumps {
+			return fmt.Errorf("there are %d files %s*: move them away", maxRedisDumps, name)
 		} else if n > 1 {
 			name = fmt.Sprintf("%s.%d", name, n)
 		}

@@ -38,7 +38,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	}
 	in := io.TeeReader(rewound(dump), outbound.NewProgress(s.Log, "still checking the backup"))
 	goOn := func(int, []byte) error { return ctx.Err() }
-	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.lose)
+	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.noteLoss)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	err = m.repeat(dump, func() error { return m.fill(rewound(dump), progress) })
 	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)
 	if err != nil && !full {
-		_ = m.idleBy(time.Now().Add(undoStall)) // keep in-flight writes out of the next attempt
+		_ = m.waitIdleUntil(time.Now().Add(undoTimeout)) // keep in-flight writes out of the next attempt
 		return nil, clause{err}
 	}
 	lack, err := m.shortage(dump, full)
@@ -90,7 +90,7 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 // confirm waits for all replies. It returns an error if a server ran out of memory, or a library or index could not be
 // created.
 func (m *importing) confirm() error {
-	err := m.idle()
+	err := m.waitIdle()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if strings.Contains(m.plan.LastError(), cache.ErrMemory) || m.plan.Left() != "" {

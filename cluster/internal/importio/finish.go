@@ -47,7 +47,7 @@ func (f finished) write(to *resp.Reply) {
 
 // finish ends the import once this server has all of the source's writes, and leaves the source rejecting writes. If it
 // fails, the import continues and the source keeps accepting writes.
-func (m *importing) finish(most time.Duration, force bool) (done finished, err error) {
+func (m *importing) finish(maxPause time.Duration, force bool) (done finished, err error) {
 	m.mu.Lock()
 	state := m.state
 	if state == importFollows {
@@ -57,7 +57,7 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	if state != importFollows {
 		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
 	}
-	if done, err = m.attempt(most, force); err != nil {
+	if done, err = m.attempt(maxPause, force); err != nil {
 		m.enter(importFollows)
 		return done, err
 	}
@@ -85,7 +85,7 @@ type finishing struct {
 }
 
 // attempt tries once to finish, pausing the source's writes for at most maxPause.
-func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
+func (m *importing) attempt(maxPause time.Duration, force bool) (finished, error) {
 	if err := m.trySave(); err != nil {
 		return finished{}, err
 	}
@@ -94,11 +94,11 @@ func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
 		return finished{}, err
 	}
 	defer c.Close()
-	f := finishing{m: m, source: c, force: force, pause: most, done: finished{users: m.missingUsers(c)}}
+	f := finishing{m: m, source: c, force: force, pause: maxPause, done: finished{users: m.missingUsers(c)}}
 	if err := f.prepare(); err != nil {
 		return finished{}, err
 	}
-	if err := f.takeOver(most); err != nil {
+	if err := f.takeOver(maxPause); err != nil {
 		return finished{}, err
 	}
 	if err := f.end(); err != nil {
@@ -131,22 +131,22 @@ func (f *finishing) prepare() (err error) {
 	if f.before, err = f.source.writeSettings(); err != nil {
 		return err
 	}
-	if err := f.approach(); err != nil {
+	if err := f.catchUp(); err != nil {
 		return err
 	}
 	if !f.force {
-		if err := f.m.missing(importer.Count{}); err != nil {
+		if err := f.m.checkComplete(importer.Count{}); err != nil {
 			return err
 		}
 	}
 	if err := f.copyAside(time.Time{}); err != nil {
 		return err
 	}
-	return f.approach()
+	return f.catchUp()
 }
 
 // catchUp waits until everything that the source has written so far is applied locally, and the recopier is idle.
-func (f *finishing) approach() error {
+func (f *finishing) catchUp() error {
 	m := f.m
 	offset, _, err := m.position(f.source)
 	if err != nil {
@@ -156,10 +156,10 @@ func (f *finishing) approach() error {
 }
 
 // takeOver brings the local keys fully up to date, and makes the source reject writes.
-func (f *finishing) takeOver(most time.Duration) error {
+func (f *finishing) takeOver(maxPause time.Duration) error {
 	c, began := f.source, time.Now()
 	completed := int64(-1) // the offset at which the local keys were complete
-	millis := strconv.FormatInt(most.Milliseconds(), 10)
+	millis := strconv.FormatInt(maxPause.Milliseconds(), 10)
 	reply, err := c.Do(began.Add(outbound.ConnectTime), "CLIENT", "PAUSE", millis, "WRITE")
 	if err != nil {
 		return err
@@ -170,8 +170,8 @@ func (f *finishing) takeOver(most time.Duration) error {
 			_, _ = c.Ask("CLIENT", "UNPAUSE") // if this fails, the pause times out
 			f.done.paused = time.Since(began)
 		}()
-		completed, err = f.complete(completed, began.Add(most))
-		if time.Since(began) > most { // writes have resumed, so the comparison proves nothing
+		completed, err = f.complete(completed, began.Add(maxPause))
+		if time.Since(began) > maxPause { // writes have resumed, so the comparison proves nothing
 			return errLate
 		}
 		if err != nil {
@@ -181,7 +181,7 @@ func (f *finishing) takeOver(most time.Duration) error {
 	err = c.refuseWrites(f.before)
 	if err == nil {
 		// A write may have slipped in if the pause just ended. No more are possible now.
-		_, err = f.complete(completed, time.Now().Add(most))
+		_, err = f.complete(completed, time.Now().Add(maxPause))
 	}
 	if err != nil {
 		return f.m.undoRefusal(c, f.before, err)
@@ -213,7 +213,7 @@ func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err 
 	if f.force {
 		return offset, nil
 	}
-	return offset, m.missing(keys)
+	return offset, m.checkComplete(keys)
 }
 
 // copyAside asks the recopier to copy the keys whose commands could not run locally, and waits for it. until is passed

@@ -93,7 +93,7 @@ type importing struct {
 
 	mu       sync.Mutex
 	state    importState
-	fault    error // why the import failed or the connection is down
+	err      error // why the import failed or the connection is down
 	plan     *importer.Plan
 	link     *sourceConn // connection for acknowledgements; nil while disconnected
 	id       string      // the source's replication ID
@@ -237,7 +237,7 @@ func (s *Server) importServer(source importer.Source) (*outbound.RedisServer, er
 
 // minSpoolBytes is how much of the stream may always be spooled. Beyond that, the import fails once the spool takes up
 // half of the available disk space.
-const leastSpooled = 16 << 30
+const minSpoolBytes = 16 << 30
 
 // begin checks the source, opens the lanes, and requests the dump.
 func (m *importing) begin() (*sourceConn, error) {
@@ -257,7 +257,7 @@ func (m *importing) begin() (*sourceConn, error) {
 		return nil, err
 	}
 	m.stream = NewSpool(m.srv.Node.Config().Dir, func(waiting int64) bool {
-		return waiting <= leastSpooled || waiting < m.srv.Node.DiskFree()
+		return waiting <= minSpoolBytes || waiting < m.srv.Node.DiskFree()
 	})
 	if err := m.stream.grow(); err != nil { // so that IMPORT FROM itself reports an unwritable directory
 		return nil, err
@@ -322,7 +322,7 @@ func (m *importing) endLocked(state importState, err error) bool {
 	if m.over() {
 		return false
 	}
-	m.fault = m.warnOfLossLocked(err)
+	m.err = m.warnOfLossLocked(err)
 	m.enterLocked(state)
 	m.cancel()
 	if state == importFailed {
@@ -370,8 +370,8 @@ func (m *importing) status() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	text := fmt.Sprintf("state:%s\r\nsource:%s\r\n", m.state, m.server.Address)
-	if m.fault != nil {
-		text += fmt.Sprintf("error:%.500s\r\n", m.fault)
+	if m.err != nil {
+		text += fmt.Sprintf("error:%.500s\r\n", m.err)
 	}
 	text += fmt.Sprintf("dump_bytes:%d\r\ndump_received_bytes:%d\r\ndump_keys:%d\r\n", m.size, m.got, m.keys)
 	if m.sizeEstimated {

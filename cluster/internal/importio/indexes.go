@@ -22,7 +22,7 @@ import (
 const searchModule = "module ft_index0"
 
 // maxIndexes limits how many indexes a source may list. This server's own limit is lower.
-const mostIndexes = 10_000
+const maxIndexes = 10_000
 
 // sourceIndexes returns an FT.CREATE command for each index on the source. lost lists the features of those indexes
 // that cannot be imported.
@@ -37,8 +37,8 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 	}
 	defer c.Close()
 	names, err := listIndexes(c.RedisConn)
-	if err == nil && len(names) > mostIndexes {
-		err = fmt.Errorf("there are more than %d", mostIndexes)
+	if err == nil && len(names) > maxIndexes {
+		err = fmt.Errorf("there are more than %d", maxIndexes)
 	}
 	if err != nil {
 		return nil, nil, err

@@ -61,12 +61,12 @@ func (m *importing) checkIndexes(creates [][][]byte) error {
 		m.skips.names = live
 		return nil
 	}
-	return live.conflict(creates, m.source.Replace)
+	return live.checkConflicts(creates, m.source.Replace)
 }
 
 // checkConflicts returns an error for the first name that is already in use. With replace, an index may replace an
 // index, and an alias may replace an alias. An index cannot replace an alias, because it would only hide it.
-func (live liveNames) conflict(creates [][][]byte, replace bool) error {
+func (live liveNames) checkConflicts(creates [][][]byte, replace bool) error {
 	stays := func(index string) bool {
 		replaces := func(create [][]byte) bool { return replace && string(create[1]) == index }
 		return index != "" && !slices.ContainsFunc(creates, replaces)

@@ -20,7 +20,7 @@ type earlyCopies struct {
 }
 
 func (e *earlyCopies) add(key importer.Key) error {
-	if e.waiting = append(e.waiting, key); len(e.waiting) < copiedAtOnce {
+	if e.waiting = append(e.waiting, key); len(e.waiting) < copyBatchSize {
 		return nil
 	}
 	return e.flush()
@@ -70,12 +70,12 @@ const (
 
 // asDump converts the result of readText to the form that readDump returns. A key whose type has changed is treated as
 // missing, because the command that changed it is in the stream. The error for that case varies between Redis versions.
-func asDump(found origin.Found, fault error) (origin.Found, error) {
-	if r, ok := errors.AsType[origin.Refused](fault); ok && (strings.HasPrefix(r.Reason, "WRONGTYPE") || r.Reason == "Existing key has wrong Redis type") {
+func asDump(found origin.Found, err error) (origin.Found, error) {
+	if r, ok := errors.AsType[origin.Refused](err); ok && (strings.HasPrefix(r.Reason, "WRONGTYPE") || r.Reason == "Existing key has wrong Redis type") {
 		return origin.Found{}, nil
 	}
 	if found.Exists {
 		found.Dump = importer.JSONPayload(found.Dump)
 	}
-	return found, fault
+	return found, err
 }

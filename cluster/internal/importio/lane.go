@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	laneBytes = 64 << 10 // bytes of commands that a lane queues before put blocks
-	laneJobs  = 256      // the same limit in commands; both also limit what is in flight
-	laneAgain = 100 * time.Millisecond
+	laneBytes      = 64 << 10 // bytes of commands that a lane queues before put blocks
+	laneJobs       = 256      // the same limit in commands; both also limit what is in flight
+	laneRetryDelay = 100 * time.Millisecond
 
 	// wideLane multiplies these limits for the pieces of a large key, which cannot be spread over several stripes. A
 	// round of pieces then roughly fills a log entry. Only one such key is in flight at a time.
@@ -31,15 +31,15 @@ type lane struct {
 	m     *importing
 	shard int
 
-	mu    sync.Mutex
-	moved sync.Cond // signaled when any of the following fields changes
-	next  []laneJob // commands not yet sent
-	out   []byte    // the encoded commands in next
-	db    int       // database that next leaves selected, or -1 for none
-	sent  []laneJob // commands in flight, oldest first
-	again []laneJob // older commands that the server rejected because it does not lead the shard
-	lost  bool      // the connection has ended
-	ended bool      // the import has ended
+	mu      sync.Mutex
+	moved   sync.Cond // signaled when any of the following fields changes
+	next    []laneJob // commands not yet sent
+	out     []byte    // the encoded commands in next
+	db      int       // database that next leaves selected, or -1 for none
+	sent    []laneJob // commands in flight, oldest first
+	refused []laneJob // older commands that the server rejected because it does not lead the shard
+	lost    bool      // the connection has ended
+	ended   bool      // the import has ended
 
 	sentBytes int // total size of the commands in sent
 	lastBytes int // size of the last write, used to size the next buffer
@@ -160,12 +160,12 @@ func (l *lane) run() {
 	for !l.handOver() {
 		c, err := l.m.dialLeader(l.shard)
 		if err != nil {
-			if !outbound.Sleep(l.m.running, laneAgain) {
+			if !outbound.Sleep(l.m.running, laneRetryDelay) {
 				return
 			}
 			continue
 		}
-		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before read can see the connection end
+		l.change(func() { l.sent, l.refused = withSelects(l.refused), nil }) // before read can see the connection end
 		l.m.srv.Group.Go(func() { l.read(c) })
 		l.write(c)
 		_ = c.Close()
@@ -183,7 +183,7 @@ func (l *lane) run() {
 }
 
 // withSelects prepares jobs for a new connection by inserting a SELECT wherever the database changes.
-func selecting(jobs []laneJob) (all []laneJob) {
+func withSelects(jobs []laneJob) (all []laneJob) {
 	db := 0
 	for _, job := range jobs {
 		if job.db != db {
@@ -209,7 +209,7 @@ func (l *lane) write(c *outbound.RedisConn) {
 	l.sentBytes = len(out)
 	for !l.lost && !l.ended {
 		switch {
-		case len(l.again) > 0:
+		case len(l.refused) > 0:
 			if len(l.sent) == 0 {
 				return
 			}
@@ -262,7 +262,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 	for {
 		v, err := c.Reply()
 		l.mu.Lock()
-		sent, again := l.sent, l.again
+		sent, again := l.sent, l.refused
 		l.mu.Unlock()
 		if err != nil || len(sent) == 0 {
 			for _, job := range sent {
@@ -273,9 +273,9 @@ func (l *lane) read(c *outbound.RedisConn) {
 			return
 		}
 		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
-		job, fault := sent[0], v.Err()
+		job, errText := sent[0], v.Err()
 		job.number = v.Int
-		moved := strings.HasPrefix(fault, "MOVED ")
+		moved := strings.HasPrefix(errText, "MOVED ")
 		if moved {
 			job.slot = l.m.slotOf(job.args())
 		}
@@ -284,14 +284,14 @@ func (l *lane) read(c *outbound.RedisConn) {
 			again = append(again, job)
 		} else {
 			again = l.overtake(again, &job)
-			if !job.checks || fault != "" || v.Int > 0 {
-				l.m.replied(&job, fault)
+			if !job.checks || errText != "" || v.Int > 0 {
+				l.m.replied(&job, errText)
 			}
 		}
 		l.mu.Lock()
 		l.sent[0] = laneJob{}
 		l.sentBytes -= len(job.command)
-		l.sent, l.again = l.sent[1:], again
+		l.sent, l.refused = l.sent[1:], again
 		if len(l.sent) == 0 || l.sendable() {
 			l.moved.Broadcast()
 		}
@@ -306,7 +306,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 func (l *lane) oldest() (offset int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, jobs := range [][]laneJob{l.again, l.sent, l.next} {
+	for _, jobs := range [][]laneJob{l.refused, l.sent, l.next} {
 		if len(jobs) > 0 {
 			return jobs[0].offset, true
 		}

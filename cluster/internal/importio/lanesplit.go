@@ -45,13 +45,13 @@ func (l *lane) handOver() bool {
 		for _, shard := range l.m.target.Children(l.shard) {
 			l.children = append(l.children, l.m.newLane(shard))
 		}
-		for _, job := range slices.Concat(l.again, l.next) {
+		for _, job := range slices.Concat(l.refused, l.next) {
 			if !job.selects {
 				args := job.args()
 				l.childFor(args).enqueue(job, args)
 			}
 		}
-		l.again, l.next, l.out = nil, nil, nil
+		l.refused, l.next, l.out = nil, nil, nil
 	})
 	for _, child := range l.children {
 		child.start()

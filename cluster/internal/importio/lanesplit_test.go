@@ -88,11 +88,11 @@ func TestLanesKeepTheOrderOfEachKeyWhileShardsSplit(t *testing.T) {
 		want[name] = append(want[name], element)
 		require.NoError(t, m.put(db, [][]byte{[]byte("RPUSH"), []byte(key), []byte(element)}))
 	}
-	require.NoError(t, m.idle())
+	require.NoError(t, m.waitIdle())
 	require.Zero(t, m.plan.Count(), m.plan.LastError())
 	require.Equal(t, want, leaders.lists)
 
 	require.NoError(t, m.lanes[0].put(laneJob{}, [][]byte{[]byte("FLUSHALL")}))
-	require.NoError(t, m.idle())
+	require.NoError(t, m.waitIdle())
 	require.Equal(t, "flushall 1", m.plan.Left())
 }

@@ -13,10 +13,10 @@ var libraryExists = regexp.MustCompile(`^ERR Library '(\w+)' already exists$`)
 // repeatsLibraryChange reports whether a FUNCTION command failed only because its change is already in place. All
 // masters of a Redis Cluster have the same libraries, so an import from another master may already have loaded or
 // deleted them.
-func (m *importing) repeatsLibraryChange(job *laneJob, fault string) bool {
-	exists := libraryExists.FindStringSubmatch(fault)
+func (m *importing) repeatsLibraryChange(job *laneJob, errText string) bool {
+	exists := libraryExists.FindStringSubmatch(errText)
 	if exists == nil {
-		return fault == "ERR Library not found"
+		return errText == "ERR Library not found"
 	}
 	c, err := m.dialLeader(0) // ask the leader, because this node may not have the library yet
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // maxListed is the number of losses that a directory check lists individually. The rest are only counted.
-const mostListed = 1000
+const maxListed = 1000
 
 // lossList collects the losses that a directory check finds.
 type lossList struct {
@@ -19,7 +19,7 @@ type lossList struct {
 }
 
 func (l *lossList) add(loss *rdb.Loss) {
-	if len(l.listed) < mostListed {
+	if len(l.listed) < maxListed {
 		l.listed = append(l.listed, loss.String())
 	} else {
 		l.others++
@@ -42,7 +42,7 @@ func logLosses(log *slog.Logger) func(*rdb.Loss) {
 }
 
 // noteLoss records a value that the import cannot copy, or returns an error that ends the import.
-func (m *importing) lose(loss *rdb.Loss) error {
+func (m *importing) noteLoss(loss *rdb.Loss) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if loss.Partial && m.target.Live {
@@ -53,7 +53,7 @@ func (m *importing) lose(loss *rdb.Loss) error {
 
 // leaveOut skips a key whose current value on the source has an unknown type, and deletes any older local value.
 func (m *importing) leaveOut(key importer.Key) error {
-	if err := m.lose(importer.UnknownValue(key)); err != nil {
+	if err := m.noteLoss(importer.UnknownValue(key)); err != nil {
 		return err
 	}
 	m.copied(key)

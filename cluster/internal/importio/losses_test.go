@@ -15,6 +15,6 @@ func TestASkippedValueDeletesTheEarlierOne(t *testing.T) {
 	require.NoError(t, err)
 	m.plan.Losses.Skip = true
 	require.NoError(t, m.leaveOut(importer.Key{Name: "k"}))
-	require.NoError(t, m.idle())
+	require.NoError(t, m.waitIdle())
 	assert.Empty(t, l.keys)
 }

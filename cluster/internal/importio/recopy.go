@@ -57,14 +57,14 @@ func (r *recopier) run(handled int64) error {
 			break
 		}
 	}
-	return r.rest()
+	return r.endPass()
 }
 
 // endPass completes a pass and answers any request. An error ends the import.
-func (r *recopier) rest() error {
+func (r *recopier) endPass() error {
 	m := r.m
 	if r.request != nil {
-		if err := m.idle(); err != nil { // wait, because a failed copy sets its key aside again
+		if err := m.waitIdle(); err != nil { // wait, because a failed copy sets its key aside again
 			return err
 		}
 		r.request.answered.Store(true)
@@ -83,7 +83,7 @@ func (r *recopier) rest() error {
 // next copies one batch. An error ends the import.
 func (r *recopier) next() error {
 	m := r.m
-	if err := m.idle(); err != nil {
+	if err := m.waitIdle(); err != nil {
 		return err
 	}
 	m.mu.Lock()
@@ -116,7 +116,7 @@ func (r *recopier) copy(keys []importer.Key) (offset int64, err error) {
 		}
 	}
 	force := r.request != nil && r.request.force
-	for part := range slices.Chunk(keys, copiedAtOnce) {
+	for part := range slices.Chunk(keys, copyBatchSize) {
 		if err := r.m.copyKeys(r.source, readDump, part, force); err != nil {
 			return 0, err
 		}

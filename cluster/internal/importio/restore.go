@@ -45,13 +45,13 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		err = m.loadAll(m.watch(file, size))
 	}
 	if err == nil {
-		err = m.keptAll(before)
+		err = m.checkNoEvictions(before)
 	}
 	if err == nil {
 		m.end(importFinished, nil)
 		return m.restored(), nil
 	}
-	_ = m.idleBy(time.Now().Add(undoStall)) // so that no in-flight write lands after the deletions
+	_ = m.waitIdleUntil(time.Now().Add(undoTimeout)) // so that no in-flight write lands after the deletions
 	m.fail(err)
 	err = clause{err}
 	switch {
@@ -65,8 +65,8 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	case how == Skip:
 		return done, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
 	}
-	if fault := s.undoRestore(io.NewSectionReader(file, 0, size)); fault != nil {
-		return done, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
+	if undoErr := s.undoRestore(io.NewSectionReader(file, 0, size)); undoErr != nil {
+		return done, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, undoErr)
 	}
 	return done, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
 }
@@ -94,7 +94,7 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 }
 
 // checkNoEvictions returns an error if any server has evicted keys since before was taken.
-func (m *importing) keptAll(before targetStats) error {
+func (m *importing) checkNoEvictions(before targetStats) error {
 	now, _ := m.askTargetStats() // a server that does not answer failed after it received all keys
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
@@ -103,7 +103,7 @@ func (m *importing) keptAll(before targetStats) error {
 }
 
 // undoTimeout is how long the cleanup after a failed restore waits without progress.
-const undoStall = 10 * time.Second
+const undoTimeout = 10 * time.Second
 
 // undoRestore deletes the keys and indexes in a dump. None of them existed before the restore.
 func (s *Server) undoRestore(dump *io.SectionReader) error {
@@ -112,10 +112,10 @@ func (s *Server) undoRestore(dump *io.SectionReader) error {
 		return err
 	}
 	defer m.end(importFinished, nil)
-	stalled := time.AfterFunc(undoStall, m.cancel)
+	stalled := time.AfterFunc(undoTimeout, m.cancel)
 	defer stalled.Stop()
 	_, _, err = importer.Check(rewound(dump), dump.Size(), m.target, func(db int, key []byte) error {
-		stalled.Reset(undoStall)
+		stalled.Reset(undoTimeout)
 		if m.target.Origins.Owns(db, key) {
 			return nil
 		}
@@ -125,7 +125,7 @@ func (s *Server) undoRestore(dump *io.SectionReader) error {
 		err = cmp.Or(err, m.dropIndex(create[1]))
 	}
 	if err == nil {
-		err = m.idle()
+		err = m.waitIdle()
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -20,9 +20,9 @@ var ErrRights = errors.New("NOPERM the user lacks a right")
 // checkRights returns an error if the user may not create the libraries and indexes in a dump. indexed says whether the
 // source has indexes in addition to those in the dump.
 func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
-	ofLibraries, ofIndexes := m.needs("FUNCTION LOAD"), m.needs("FT.CREATE")
+	ofLibraries, ofIndexes := m.checkPermission("FUNCTION LOAD"), m.checkPermission("FT.CREATE")
 	if m.source.Replace && !m.changes { // a retry replaces only what the first attempt created
-		ofIndexes = cmp.Or(ofIndexes, m.needs("FT.DROPINDEX"))
+		ofIndexes = cmp.Or(ofIndexes, m.checkPermission("FT.DROPINDEX"))
 	}
 	if ofIndexes == nil && ofLibraries == nil || ofIndexes != nil && indexed {
 		return ofIndexes
@@ -44,7 +44,7 @@ func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 }
 
 // checkPermission returns an error unless the user may run command, which takes no keys.
-func (m *importing) needs(command string) error {
+func (m *importing) checkPermission(command string) error {
 	if m.rights(bytes.Fields([]byte(command + " name"))) {
 		return nil
 	}

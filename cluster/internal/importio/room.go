@@ -21,7 +21,7 @@ import (
 const mayBeLost = "keys and indexes that were being replaced may be lost"
 
 // maxNumberLength is the length up to which a string may be stored more compactly as a number.
-const longestNumber = 20
+const maxNumberLength = 20
 
 // checkRoom returns an error if a server is known to have too little memory for a load. A restore with Refuse needs no
 // check, because it is rolled back on failure.
@@ -34,7 +34,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 		demands.of(create[1])
 	}
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
-		bytes := leastBytes(in, &e)
+		bytes := minBytes(in, &e)
 		for _, d := range demands.of(e.Key) {
 			d.bytes += bytes
 		}
@@ -84,9 +84,9 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 	}
 	var ended error
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
-		servers, offset, bytes := demands.of(e.Key), e.Offset, leastBytes(in, &e)
-		count := func(old int64, fault string) {
-			if fault != "" {
+		servers, offset, bytes := demands.of(e.Key), e.Offset, minBytes(in, &e)
+		count := func(old int64, errText string) {
+			if errText != "" {
 				old = bytes
 			}
 			for _, d := range servers {
@@ -100,7 +100,7 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 		args := usageCommand(e.Key)
 		ended = cmp.Or(ended, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.first, result: count}, args))
 	})
-	return cmp.Or(err, ended, m.idle())
+	return cmp.Or(err, ended, m.waitIdle())
 }
 
 // checkDemand returns an error if a demand clearly exceeds the free memory of a server that does not evict.
@@ -109,22 +109,22 @@ func (m *importing) checkDemand(dump *io.SectionReader, d *demand, r room) error
 	// load.
 	const doubtShare = 16
 	available := min(r.limit, r.free+d.freed)
-	least, most := d.bytes, min(r.limit, available+r.limit/doubtShare)
-	if least > most && r.compresses {
+	need, limit := d.bytes, min(r.limit, available+r.limit/doubtShare)
+	if need > limit && r.compresses {
 		var err error
-		if least, err = m.leastCompressed(dump, d, r.limit); err != nil {
+		if need, err = m.minCompressed(dump, d, r.limit); err != nil {
 			return err
 		}
 	}
-	if least <= most {
+	if need <= limit {
 		return nil
 	}
 	return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d and leaves %d for them: raise it",
-		least, r.server, r.limit, available)
+		need, r.server, r.limit, available)
 }
 
 // minCompressed compresses a sample of a demand's keys, and returns a low estimate of their total compressed size.
-func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int64) (int64, error) {
+func (m *importing) minCompressed(dump *io.SectionReader, d *demand, limit int64) (int64, error) {
 	const sampleShare = 16 // the sample may use 1/16 of maxmemory
 	gauge := estimate.NewGauge(limit / sampleShare)
 	slices.Sort(d.kept)
@@ -142,10 +142,10 @@ func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int
 
 // minBytes returns a lower bound on the uncompressed memory size of e, the item that in has just returned. The dump
 // must already have been checked.
-func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
+func minBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	sum := int64(len(e.Key))
 	add := func(text []byte) {
-		if len(text) > longestNumber {
+		if len(text) > maxNumberLength {
 			sum += int64(len(text))
 		}
 	}

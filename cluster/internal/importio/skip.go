@@ -27,9 +27,9 @@ type skipping struct {
 
 // handleReply counts a created key, and reports whether the command needs no retry, because it succeeded or its target
 // already exists.
-func (s *skipping) settles(command []byte, fault string) bool {
-	if fault != "" {
-		return strings.HasPrefix(fault, "BUSYKEY ") || fault == string(indexset.ErrExists) || libraryExists.MatchString(fault)
+func (s *skipping) handleReply(command []byte, errText string) bool {
+	if errText != "" {
+		return strings.HasPrefix(errText, "BUSYKEY ") || errText == string(indexset.ErrExists) || libraryExists.MatchString(errText)
 	}
 	var room [5][]byte
 	args, _, _ := resp.CutCommand(room[:0], command)

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	sourceSilence = time.Minute // a source that is silent this long is disconnected; it sends PING every 10 s
+	sourceTimeout = time.Minute // a source that is silent this long is disconnected; it sends PING every 10 s
 	ackPeriod     = time.Second // interval between acknowledgements
 	sourceBuffer  = 256 << 10   // size of the read buffer
-	mostLine      = 64 << 10    // maximum length of a line in the reply to PSYNC
+	maxLine       = 64 << 10    // maximum length of a line in the reply to PSYNC
 )
 
 // ReconnectPause is the delay between connection attempts. Tests shorten it.
@@ -42,7 +42,7 @@ func (c *sourceConn) await() error {
 	if len(c.In) == 0 {
 		c.In = c.Buf[:0]
 	}
-	if err := c.Until(time.Now().Add(sourceSilence)); err != nil {
+	if err := c.Until(time.Now().Add(sourceTimeout)); err != nil {
 		return err
 	}
 	return c.More()
@@ -58,7 +58,7 @@ func (c *sourceConn) line() (string, error) {
 			}
 			continue
 		}
-		if len(c.In) > mostLine {
+		if len(c.In) > maxLine {
 			return "", errors.New("the source sent something else than a line")
 		}
 		if err := c.await(); err != nil {
@@ -96,7 +96,7 @@ func (m *importing) answer(c *sourceConn) (importer.Answer, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err == nil && !m.over() {
-		m.fault = nil
+		m.err = nil
 	}
 	return a, err
 }
@@ -204,9 +204,9 @@ func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost 
 // the import has ended.
 func (m *importing) interrupted(err error) bool {
 	m.mu.Lock()
-	first := m.fault == nil
+	first := m.err == nil
 	if !m.over() {
-		m.fault = err
+		m.err = err
 	}
 	m.mu.Unlock()
 	if first && m.running.Err() == nil {
@@ -314,7 +314,7 @@ func (m *importing) ack() {
 		if link == nil {
 			continue
 		}
-		_ = link.SetWriteDeadline(time.Now().Add(sourceSilence))
+		_ = link.SetWriteDeadline(time.Now().Add(sourceTimeout))
 		// The error can be ignored, because the reader will also see the connection fail.
 		_, _ = link.Write(resp.AppendCommandString(nil, "REPLCONF", "ACK", strconv.FormatInt(applied, 10)))
 	}

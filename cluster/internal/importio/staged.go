@@ -62,11 +62,11 @@ func (m *importing) temporaryName(key []byte) []byte {
 }
 
 // keyError is an error that affects only one key, such as an error reply.
-type keyFault string
+type keyError string
 
-func (f keyFault) Error() string { return string(f) }
+func (f keyError) Error() string { return string(f) }
 
-const errExists keyFault = "BUSYKEY Target key name already exists."
+const errExists keyError = "BUSYKEY Target key name already exists."
 
 var errNeedsRestore = errors.New("one RESTORE has to create the key")
 
@@ -77,7 +77,7 @@ type stagedKey struct {
 	lane *lane
 
 	// The following fields are guarded by importing.mu.
-	fault  keyFault // the first error
+	err    keyError // the first error
 	number int64    // the integer in the last reply
 }
 
@@ -96,11 +96,11 @@ func (m *importing) createStaged(p *importer.Pieces) (declined bool, err error) 
 	if err != nil {
 		k.discard()
 	}
-	fault, concernsKey := errors.AsType[keyFault](err)
+	keyErr, concernsKey := errors.AsType[keyError](err)
 	if err != nil && !concernsKey {
 		return false, err
 	}
-	m.replied(&job, string(fault))
+	m.replied(&job, string(keyErr))
 	return false, nil
 }
 
@@ -116,7 +116,7 @@ func (k *stagedKey) create() error {
 		return err
 	}
 	if length != k.Length {
-		return keyFault(fmt.Sprintf("ERR key %.64q was evicted or deleted while it grew: check maxmemory", k.Item.Key))
+		return keyError(fmt.Sprintf("ERR key %.64q was evicted or deleted while it grew: check maxmemory", k.Item.Key))
 	}
 	return k.publish()
 }
@@ -149,14 +149,14 @@ func (k *stagedKey) makeRoom(old int64) error {
 		return nil
 	}
 	if k.Bytes > r.limit { // the value would evict all other keys and still not fit
-		return keyFault(cache.ErrMemory)
+		return keyError(cache.ErrMemory)
 	}
-	most := k.Bytes * 3 / 2 // includes the unused space in the container's blocks
-	if old == 0 || most <= r.free {
+	maxSize := k.Bytes * 3 / 2 // includes the unused space in the container's blocks
+	if old == 0 || maxSize <= r.free {
 		return nil
 	}
 	usual := k.Bytes * 9 / 8
-	if usual > r.free+old && !(strings.HasPrefix(r.policy, "allkeys-") && most <= r.limit) {
+	if usual > r.free+old && !(strings.HasPrefix(r.policy, "allkeys-") && maxSize <= r.limit) {
 		return errNeedsRestore
 	}
 	_, err := k.ask([]byte("DEL"), k.Item.Key)
@@ -211,13 +211,13 @@ func (k *stagedKey) put(args [][]byte) error {
 	return k.lane.put(laneJob{db: k.Item.DB, offset: k.m.first, wide: true, result: k.note}, args)
 }
 
-func (k *stagedKey) note(number int64, fault string) {
-	k.number, k.fault = number, cmp.Or(k.fault, keyFault(fault))
+func (k *stagedKey) note(number int64, errText string) {
+	k.number, k.err = number, cmp.Or(k.err, keyError(errText))
 }
 
 // ask sends a command like put, waits for the reply, and returns the integer in it.
 func (k *stagedKey) ask(args ...[]byte) (int64, error) {
-	if err := cmp.Or(k.put(args), k.m.idle()); err != nil {
+	if err := cmp.Or(k.put(args), k.m.waitIdle()); err != nil {
 		return 0, err
 	}
 	return k.result()
@@ -226,8 +226,8 @@ func (k *stagedKey) ask(args ...[]byte) (int64, error) {
 func (k *stagedKey) result() (int64, error) {
 	k.m.mu.Lock()
 	defer k.m.mu.Unlock()
-	if k.fault != "" {
-		return 0, k.fault
+	if k.err != "" {
+		return 0, k.err
 	}
 	return k.number, nil
 }
@@ -247,7 +247,7 @@ func (k *stagedKey) discard() {
 
 // discardWithoutLane deletes the temporary key over a new connection, which works even if the import has been stopped.
 func (k *stagedKey) discardWithoutLane() error {
-	ctx, cancel := context.WithTimeout(k.m.srv.Running, undoStall)
+	ctx, cancel := context.WithTimeout(k.m.srv.Running, undoTimeout)
 	defer cancel()
 	layout := k.m.srv.Node.RoutedLayout()
 	nc, err := k.m.srv.Dial(ctx, layout.Shard(layout.Slot(k.Name)))
@@ -265,6 +265,6 @@ func (k *stagedKey) discardWithoutLane() error {
 		if err != nil || deleted.Int == 0 {
 			return err
 		}
-		outbound.Sleep(ctx, laneAgain) // once ctx expires, Ask fails and ends the loop
+		outbound.Sleep(ctx, laneRetryDelay) // once ctx expires, Ask fails and ends the loop
 	}
 }

@@ -6,7 +6,7 @@ import "bytes"
 // every laneBytes. The keys in a dump are independent, so each shard loads them over several lanes, called stripes,
 // whose rounds share log entries. An import's replication stream must stay in order, so it uses only the first stripe.
 const (
-	mostStripes = 24 // per shard
+	maxStripes  = 24 // per shard
 	enoughLanes = 48 // across all shards, because shards on the same node share fsyncs
 )
 
@@ -17,7 +17,7 @@ func (m *importing) openLanes() {
 	if n := m.srv.Node; n.Clustered() {
 		const share = 16 // the stripes use at most 1/16 of maxclients
 		lanes := min(enoughLanes, int(n.Config().MaxClients)/share)
-		m.stripes = max(1, min(mostStripes, lanes/len(n.RoutedLayout().Present())))
+		m.stripes = max(1, min(maxStripes, lanes/len(n.RoutedLayout().Present())))
 	}
 	for i := range m.stripes * m.target.Lanes() {
 		m.lanes = append(m.lanes, m.newLane(i%m.target.Lanes()))

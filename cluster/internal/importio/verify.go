@@ -73,19 +73,19 @@ func identityOf(facts map[string]string) string {
 
 // since returns a lower bound on the number of events since before. If a server is missing from before, or its counter
 // was reset, all of its events count.
-func (e counters) since(before counters) (most int64) {
+func (e counters) since(before counters) (highest int64) {
 	for id, n := range e {
 		if n >= before[id] {
 			n -= before[id]
 		}
-		most = max(most, n)
+		highest = max(highest, n)
 	}
-	return most
+	return highest
 }
 
 // checkComplete returns an error if any keys or writes that the source has sent so far are missing locally. source
 // holds the source's key counts once it has stopped running writes, and is zero before that.
-func (m *importing) missing(source importer.Count) error {
+func (m *importing) checkComplete(source importer.Count) error {
 	m.mu.Lock()
 	left, before := m.plan.Left(), m.before
 	m.mu.Unlock()
@@ -99,7 +99,7 @@ func (m *importing) missing(source importer.Count) error {
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%d or more keys were evicted here during the import: raise maxmemory and import again, or accept the loss with FINISH FORCE", n)
 	}
-	return m.lost(source, now)
+	return m.checkNoKeysLost(source, now)
 }
 
 // This server's clients may delete keys that an import has copied, so FINISH compares the two sides. Key counts alone
@@ -117,7 +117,7 @@ func flushCalls(facts map[string]string) (sum int64) {
 
 // checkNoKeysLost returns an error if some of the source's keys are missing locally. It assumes that the source is
 // running no writes, and that all earlier ones have been applied.
-func (m *importing) lost(source importer.Count, now targetStats) error {
+func (m *importing) checkNoKeysLost(source importer.Count, now targetStats) error {
 	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
 	m.mu.Lock()
 	flushes, before := m.flushes, m.before

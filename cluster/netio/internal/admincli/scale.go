@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	scalePause    = 500 * time.Millisecond // delay between steps
-	scalePatience = 30 * time.Second       // Scale gives up if its steps fail for this long
-	scaleLimit    = time.Hour              // Scale gives up after this time even if replicas are still moving
+	scalePause   = 500 * time.Millisecond // delay between steps
+	scaleTimeout = 30 * time.Second       // Scale gives up if its steps fail for this long
+	scaleLimit   = time.Hour              // Scale gives up after this time even if replicas are still moving
 )
 
 // Scale repeats the steps of a scale.Job until it is done, and prints its progress.
@@ -29,7 +29,7 @@ func Scale(cfg *config.Config, out io.Writer) error {
 		if errors.Is(err, scale.ErrMoving) {
 			moving = time.Now()
 		}
-		if time.Since(moving) > scalePatience || time.Since(began) > scaleLimit {
+		if time.Since(moving) > scaleTimeout || time.Since(began) > scaleLimit {
 			return fmt.Errorf("stop no node yet, and run this command again when the cause is resolved: %w", err)
 		}
 		if err.Error() != shown {

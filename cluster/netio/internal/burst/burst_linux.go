@@ -11,7 +11,7 @@ const (
 
 	// minTransfers is the smallest batch for which io_submit is worthwhile, because fetching its results takes a second
 	// system call.
-	least = 3
+	minTransfers = 3
 )
 
 // Transfer is one read or write on a non-blocking socket.
@@ -75,7 +75,7 @@ func (q *Queue) Close() {
 }
 
 func (q *Queue) run(op opcode, all []Transfer) {
-	if len(all) >= least && q.usable() {
+	if len(all) >= minTransfers && q.usable() {
 		all = all[q.submit(op, all):]
 	}
 	for i := range all {
