@@ -93,7 +93,8 @@ func Purge() {
 	large.shrink(0)
 }
 
-// Values implements resp.Recycler. Values can be long-lived, so its slices are barely larger than fresh allocations.
+// Values implements resp.Recycler. Stored values can be long-lived, so it rounds capacities up barely more than Go's
+// allocator does.
 type Values struct{}
 
 // fitted returns the capacity for a value of n bytes.
