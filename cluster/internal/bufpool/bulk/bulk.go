@@ -56,8 +56,8 @@ func Clone(b []byte) []byte {
 	return c
 }
 
-// Make is like make([]byte, length, capacity), for a caller that cannot copy in steps. It touches every page of a long
-// slice up front, because page faults account for more than half the time of a copy.
+// Make is like make([]byte, length, capacity), for a caller that cannot copy in steps. It touches the pages beyond the
+// first stepBytes up front, because page faults account for more than half the time of a copy.
 func Make(length, capacity int) []byte {
 	b := make([]byte, capacity)
 	for i := stepBytes; i < capacity; i += pageBytes {
