@@ -27,7 +27,7 @@ const (
 // Each member therefore admits only one process for each other node:
 //
 //   - The record in the topology is checked first, because it survives restarts; see isLeftBehind.
-//   - A process whose life is no higher than the admitted process's must restart; see Outdates.
+//   - A process whose life (incarnation number) is no higher than the admitted process's must restart; see Outdates.
 //   - A new process at the same address as the earlier one is admitted immediately, if the earlier one is no longer
 //     connected or the topology already records the new one.
 //   - Otherwise the new process gets a claim, and waits for a probe of the earlier address. It is refused if the
@@ -83,9 +83,9 @@ func (p *Probe) Claimant() Process { return p.claim.proc }
 // Record sets the topology's members. The slice must not be modified afterwards.
 func (a *Admission) Record(members []topology.Member) { a.members = members }
 
-// Expect sets the member records found at the end of a restarted member's log, which may or may not be committed. A
-// process that one of them would leave behind has to wait for the topology, but for at most PauseTimeout, because the
-// election may need its vote.
+// Expect sets the member records found at the end of a restarted member's log, which may or may not be committed. If
+// one of them shows that a process's node has moved elsewhere, that process has to wait for the topology, but for at
+// most PauseTimeout, because the election may need its vote.
 func (a *Admission) Expect(records []topology.Member, now time.Duration) {
 	a.expected, a.expectedUntil = records, now+PauseTimeout
 }

@@ -11,7 +11,7 @@ import "slices"
 // that doesn't answer is not an objection, because a node that has merely moved must be able to start.
 type CloneCheck struct {
 	self     Process
-	recorded uint64 // this node's life according to its own topology
+	recorded uint64 // this node's life (incarnation number) according to its own topology
 	open     int    // the number of addresses without a final answer
 	refusal  string
 }
@@ -50,9 +50,9 @@ func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	return false
 }
 
-// maySucceed reports whether other may be running on a directory that this process has moved away from. Both have been
-// started since the topology's record, and this one more often, so this one may have moved and then crashed before it
-// stored that commit.
+// maySucceed reports whether this process may be other's successor, rather than its clone. That is possible if both
+// have been started since the topology's record, and this one more often: the node may have moved here, and then
+// crashed before it stored that the move was committed.
 func (q *CloneCheck) maySucceed(other Process) bool {
 	return other.isCloneOf(q.self) && other.Peer != q.self.Peer && q.recorded < other.Life && other.Life < q.self.Life
 }

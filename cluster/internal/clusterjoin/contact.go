@@ -11,7 +11,7 @@ import (
 type Contact struct {
 	Target string // the address as it was given to this node
 	Peer   string // the address that was dialed
-	Err    error  // if not nil, the fields below are not valid
+	Err    error  // if not nil, the fields below, which describe the node that answered, are not valid
 	From   Process
 
 	Member  bool // it belongs to a cluster

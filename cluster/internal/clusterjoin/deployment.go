@@ -51,7 +51,7 @@ type firstSeen struct {
 // DeploymentInfo is the part of a Deployment that a node sends to other nodes, as JSON.
 type DeploymentInfo struct {
 	Join    []string  `json:",omitempty"` // the join setting, as peer addresses
-	Former  Cluster   `json:",omitzero"`  // with Home: the last cluster of a node that is now on its own
+	Former  Cluster   `json:",omitzero"`  // if the node is now alone, its last cluster; Home has its addresses
 	Home    []string  `json:",omitempty"`
 	Foreign []Cluster `json:",omitempty"`
 }

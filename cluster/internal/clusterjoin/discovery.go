@@ -7,9 +7,9 @@ import (
 	"duva/raft"
 )
 
-// A new in-memory process doesn't know whether its address belonged to a cluster that is still running, and join need
-// not list that cluster's nodes. Members therefore call the addresses of silent members, and a node creates a cluster
-// only after quietTime has passed without a call.
+// A new in-memory process doesn't know whether its address belonged to a cluster that is still running, and the join
+// setting need not list that cluster's nodes. Members therefore call (send a request to) the addresses of silent
+// members, and a node creates a cluster only after quietTime has passed without a call.
 const (
 	quietTime  = 1500 * time.Millisecond
 	maxCallers = 4 // one per cluster; another caller evicts the oldest, which will call again

@@ -1,5 +1,5 @@
 // Package clusterjoin decides who belongs to a cluster: which cluster a node joins, creates or leaves, and which
-// process may act as a node. It is a core: the member actor in package cluster sends the requests and carries out the
+// process may act as a node. It does no I/O: the member actor in package cluster sends the requests and carries out the
 // steps.
 //
 //	Process          one run of a node
@@ -32,8 +32,8 @@
 //  4. An Admission never replaces a process that answers at its address. A process that is connected but doesn't answer
 //     is replaced after PauseTimeout.
 //  5. A process is declared a clone only if another process of its node has answered since it started, or if the
-//     topology has its node at another address in the same or a later life. Silence proves nothing. A clone marks its
-//     data directory, which prevents it from starting again.
+//     topology has its node at another address in the same or a later life (incarnation). Silence proves nothing. A
+//     clone marks its data directory, which prevents it from starting again.
 //  6. If all of a node's earlier processes have exited, the next one on its directory is accepted, at any address.
 //  7. A group is declared lost only if all members' addresses have answered twice, with the same result.
 //  8. A node considers itself removed only if it is missing from its own topology or from another member's.

@@ -34,7 +34,7 @@ type QuorumLossCheck struct {
 
 	next         time.Duration // when to poll again
 	last, before *Poll         // the last two polls that had a result; nil if none
-	members      memberList    // from another survivor whose topology is newer than this node's
+	members      memberList    // the member list of another survivor whose topology is newer than ours
 
 	led      time.Duration // when this node last knew the meta group's leader, or entered the cluster
 	held     time.Duration // since when closed shards have been waiting for newcomers; 0 if they aren't
@@ -61,7 +61,7 @@ func (s *QuorumLossCheck) Enter(now time.Duration) {
 	*s = QuorumLossCheck{Entered: now, led: now, answered: now}
 }
 
-// Due reports whether it is time to call Next. The node calls it on every beat.
+// Due reports whether it is time to call Next. The node calls it on every timer tick.
 func (s *QuorumLossCheck) Due(f Facts) bool {
 	if f.Led {
 		s.led = f.Now
@@ -133,9 +133,9 @@ func (s *QuorumLossCheck) Silent() string { return s.told }
 // doesn't poll on its own.
 func (f Facts) Follows() bool { return (f.Forgotten || f.Version == 0) && !f.Led && !f.Abandoned }
 
-// NeedsNewID reports whether a node that starts over must change its ID. A node that has never held an entry has made
-// no promises. Any other node may find the same cluster again, whose connections to the old ID would deliver entries
-// meant for a different replica.
+// NeedsNewID reports whether a node that starts over must change its ID. It may find the same cluster again, whose
+// connections to the old ID would deliver entries meant for a different replica. A node that has never held an entry
+// has made no promises, so it keeps its ID unless it was forgotten or has dissolved the cluster.
 func (s *QuorumLossCheck) NeedsNewID(f Facts) bool { return s.Dissolved || f.Forgotten || f.Promised }
 
 // Renewal returns the entry that closes the lost shards, and reopens those that no member has a replica of anymore. It

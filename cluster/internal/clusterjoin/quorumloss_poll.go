@@ -11,8 +11,9 @@ import (
 	"duva/raft"
 )
 
-// The branches of an in-memory replica. A node starts in branch 0, in which no group runs, and stays there until it
-// learns a better one. For a shard, that is topology.Shard.Branch + FirstBranch.
+// A branch identifies one history of an in-memory group, which gets a new branch when it starts over. A node starts in
+// branch 0, in which no group runs, and stays there until it learns the current one. For a shard, that is
+// topology.Shard.Branch + FirstBranch.
 const (
 	FirstBranch     = 1
 	DissolvedBranch = math.MaxUint32 // used for all groups after the meta group has lost its quorum

@@ -4,12 +4,12 @@ import "time"
 
 const (
 	// ListenTime is how long a node that creates a single-node cluster waits before serving keys. It cannot tell
-	// whether this is its first startup or it has lost its disk. An earlier cluster would call its address at least
-	// twice during this time.
+	// whether this is its first startup or it has lost its disk. An earlier cluster would call (contact) its address at
+	// least twice during this time.
 	ListenTime = 500 * time.Millisecond
 
 	callPeriod  = 150 * time.Millisecond
-	newNodeTime = 5 * time.Second // this soon after startup, a call vacates even a node that has keys
+	newNodeTime = 5 * time.Second // this soon after startup, Missed takes effect even if the node has keys
 )
 
 // ReuseGuard keeps an empty single-node cluster from serving another cluster's clients. A node that was removed and
@@ -48,8 +48,9 @@ func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
 	return true
 }
 
-// Missed handles such a call from another cluster, and reports whether it has vacated this node. A node that has been
-// serving keys for more than a moment carries on, because it has probably just inherited the address.
+// Missed handles a call from another cluster that is looking for its missing member at this address, and reports
+// whether the call has vacated this node. A node that has been serving keys for more than a moment carries on, because
+// it has probably just inherited the address.
 func (g *ReuseGuard) Missed(f Facts, by Process) bool {
 	fresh := f.Created && f.Members < 2 && (f.Now < newNodeTime || !f.Written)
 	if !fresh || g.Vacated || g.Claimed || by.Shards != f.Self.Shards {
