@@ -9,7 +9,7 @@ import (
 	"duva/config"
 )
 
-// Limits for Show, which only counts what exceeds them.
+// Limits for Show. It reports only how many arguments or bytes it has left out.
 const (
 	maxArgs     = 32
 	maxArgBytes = 128
