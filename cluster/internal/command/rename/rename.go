@@ -3,8 +3,8 @@
 // A session maps each command's name back to the original as soon as it is parsed. The log, other nodes and ACL rules
 // therefore see only the original names, and the setting can change across restarts.
 //
-// A script runs on all replicas, and is routed by the command names in its source, so it cannot use the new names. Its
-// ACL rules, which are stored in the log, deny the original names.
+// A script runs on all replicas, and is routed by the command names in its source, so it cannot use the new names. Nor
+// can it use the original names: the ACL rules that it runs under, which are stored in the log, deny them.
 package rename
 
 import (
