@@ -18,10 +18,10 @@ const (
 	Audited   // deletes or copies many keys, reveals other clients' commands, or changes the server
 	Inspects  // shows the server's state, and changes nothing
 	Converses // doesn't send exactly one reply, or sends messages after it
-	Tokenless // has its own lock or reads an immutable view, so a script may call its function
+	Tokenless // uses its own lock or an immutable view, so a script can run it outside the node's actor
 
 	Unqueued        // runs immediately inside MULTI, instead of waiting for EXEC
-	Readmittable    // the session runs it, and can undo it in order to admit earlier commands again
+	Readmittable    // the session runs it, and can undo it if the pipeline has to be routed again
 	WhileSubscribed // allowed while subscribed in RESP2, which doesn't distinguish messages from replies
 	Unrouted        // affects only its connection, so any node runs it, whatever its channels' slots
 
