@@ -2,7 +2,7 @@
 // messages once and in order, or learns that it has missed some. In that case it disconnects its subscribers, which is
 // how client libraries detect a gap.
 //
-// Each node has one [Hub]. The Hub is a core: its owner passes in frames and the time, and implements [Ports]. A
+// Each node has one [Hub]. The Hub does no I/O: its owner passes in frames and the time, and implements [Ports]. A
 // [Merger] combines the messages from all nodes, and orders those published by transactions and scripts like their
 // writes.
 //

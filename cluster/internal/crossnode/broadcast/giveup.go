@@ -78,8 +78,8 @@ func (g *Merger) timeoutTicks(w *waiting) int {
 	return keptTicks
 }
 
-// followsStream reports whether a cause is blocked by a message that is waiting in a stream, so that it can neither
-// pass nor be given up on before that message.
+// followsStream reports whether cause c is blocked by a message that is waiting in a stream, so that c can neither pass
+// nor be given up on before that message.
 func (g *Merger) followsStream(c Cause) bool {
 	if g.streamWith(c) != nil {
 		return true
@@ -134,16 +134,16 @@ func (g *Merger) giveUpCauseOf(w *waiting) bool {
 		return false
 	}
 	g.gaveUp = g.subscribers.Now()
-	if l := g.proposedBefore(c); l != nil { // it may be the cause; passing it later would drop its subscribers
+	if l := g.proposedBefore(c); l != nil { // l's next message may be the cause, so pass it while still in order
 		g.passExpected(l)
-	} else { // don't disconnect anyone yet: if the cause still arrives, it reveals its channel
+	} else { // don't disconnect anyone yet: if the cause arrives later, only its subscribers are affected
 		g.overtake(&Message{Causes: []Cause{c}})
 	}
 	return true
 }
 
-// proposedBefore looks at the next message of each log, and returns the log in which it is the earliest that c's sender
-// proposed before c. It returns nil if there is none.
+// proposedBefore considers the logs whose next message was proposed by c's sender before it sent c. It returns the log
+// with the earliest such message, or nil.
 func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
 	for i := 0; i < len(g.logs); i++ {
 		l := g.logs[i]

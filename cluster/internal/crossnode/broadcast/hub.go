@@ -18,13 +18,14 @@ type Message struct {
 	// in the parent shard's log, or zero if this is the first message.
 	Place, After Place
 
-	// Stream and Number identify the message within its sender's stream. In a log copy, Number is instead the last
-	// number sent before the entry, and both may be unset; see SetPast.
+	// Stream and Number identify the message within its sender's stream. In a log copy (the copy that a replica
+	// produces by applying the entry), Number is instead the last number sent before the entry, and both may be unset;
+	// see SetPast.
 	Stream, Number uint64
 	Causes         []Cause
 
-	// Sent is the earliest time at which the publishing client could have continued or, for a log copy, the time at
-	// which the log delivered it. It is zero for a local message that has no causes.
+	// Sent is the earliest time at which the publishing client could have run its next command or, for a log copy, the
+	// time at which the log delivered it. It is zero for a local message that has no causes.
 	Sent   time.Duration
 	logged bool // this is a log copy
 }
@@ -38,7 +39,7 @@ const MaxBytes = 64 << 20
 type Peer struct {
 	ID    NodeID
 	Link  uint64 // identifies the current connection to the peer; 0 if there is none
-	Heard bool   // the peer is connected and sent a pulse recently, so publishers may wait for it
+	Heard bool   // the peer is connected and sent a heartbeat recently, so publishers may wait for it
 	Dead  bool   // there is no link, and the failure detector, which also asks other members, considers it dead
 }
 
@@ -58,8 +59,8 @@ func (a Audience) Equal(b Audience) bool {
 		slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carries out a Hub's decisions. Its methods must not call back into the Hub, except for Follow and the methods
-// listed in Subscribers.
+// Ports carries out a Hub's decisions. Its methods must not call back into the Hub, except to call Hub.Follow or the
+// Hub methods that Subscribers refers to.
 type Ports interface {
 	// Send sends an immutable frame. Frames to one node may be lost, but usually arrive in order.
 	Send(to NodeID, frame []byte)
@@ -156,7 +157,7 @@ func (h *Hub) Ask(now time.Duration) time.Duration {
 }
 
 // Drained reports whether this node has all messages that live peers had sent when Ask was called. It returns false if
-// a majority of the members appear dead, because this node may be the one that is partitioned.
+// more than half of the peers appear dead, because this node may be the one that is partitioned.
 func (h *Hub) Drained(asked time.Duration) bool {
 	dead := 0
 	for _, r := range h.receivers {
@@ -209,7 +210,7 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	case s.lacksOnly(gap, func(p Place) bool { return h.ports.Passed(p) || h.ports.Coming(p) }):
 		return // the stream resumes with the first probe after the logs have filled the gap
 	default:
-		h.skip(s, f.number, last) // no subscriber is left for the messages that could be resent
+		h.skip(s, f.number, last) // this disconnects all subscribers, so skip the resendable messages too
 	}
 	r := frame{kind: receipt, stream: f.stream, number: s.number, count: h.last, time: f.time}
 	if s.number < f.number {
@@ -218,8 +219,8 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	h.ports.Send(from, r.encode())
 }
 
-// lacksOnly reports whether all missing messages that the stream cannot resend have places, and selects accepts the
-// last such place in each shard. gap comes from Hub.gapOf.
+// lacksOnly reports whether every missing message that the sender cannot resend came from a write (has a Place), and
+// selects returns true for the last such place in each shard. gap comes from Hub.gapOf.
 func (s *source) lacksOnly(gap []byte, selects func(Place) bool) bool {
 	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
 		return false

@@ -2,8 +2,9 @@ package broadcast
 
 import "time"
 
-// This file guesses the order of log copies whose entries have no past (see past.go). That is the case in clusters
-// below level.Pasts, and when the proposer sends plain messages between the messages of one entry.
+// A write's message arrives both in its sender's stream and from the log (the "log copy"). This file guesses the order
+// of log copies whose entries don't list the messages that precede them (their "past"; see past.go). That is the case
+// in clusters below level.Pasts, and when the proposer sends plain messages between the messages of one entry.
 
 // Lead summarizes the messages that a subscriber has received from a log ahead of their streams. A log doesn't record
 // which client made a write, so any message that was in flight at the time could be an earlier message from the same
@@ -29,7 +30,7 @@ func (l *Lead) Overtook(m *Message) bool {
 	switch {
 	case m.placed() && m.Place.Shard == l.place.Shard: // the Merger preserves the order within one log
 		return false
-	case m.logged: // its replica lags the other; writes delayed by a single stall are closer together than this
+	case m.logged: // another shard's log is lagging; allow grace for writes delayed by the same stall
 		return m.Place.Time+grace.Milliseconds() < l.place.Time
 	}
 	return l.sentBefore(m)

@@ -14,8 +14,8 @@ type Subscribers interface {
 	Push(m Message) int
 	Count(m Message) int
 
-	// PushLogged is like Push for a log copy, and also adds the message to each subscriber's Lead. DropAhead
-	// disconnects those subscribers of m whose Lead has overtaken m.
+	// PushLogged is like Push for a log copy (see Merger), and also adds the message to each subscriber's Lead.
+	// DropAhead disconnects those subscribers of m whose Lead has overtaken m.
 	PushLogged(m Message)
 	DropAhead(m Message)
 
@@ -50,14 +50,15 @@ type Subscribers interface {
 
 // Merger puts the messages from all nodes into a single order for this node's subscribers.
 //
-// A write's message travels in the stream of the node that proposed the write, so it stays in order with its client's
-// plain messages. But the writes to one shard come from several nodes, whose streams can overtake each other. Such a
-// message therefore carries its own place in the log and its predecessor's, and waits until the predecessor has passed.
-// Every message also waits for its causes.
+// Each node sends its messages in a numbered stream. A write's message travels in the stream of the node that proposed
+// the write (the "stream copy"), so it stays in order with its client's plain PUBLISH messages. But the writes to one
+// shard come from several nodes, whose streams can overtake each other. Such a message therefore carries its own place
+// in the log and its predecessor's, and waits until the predecessor has passed, that is, has been pushed or given up
+// on. Every message also waits for its causes, the messages in other streams that it depends on.
 //
 // A stream can stall, or end when its node dies, so the log delivers each write's message a second time. After a short
-// grace period, this log copy is published as soon as its entry's past has passed. See giveup.go for all timeouts and
-// for terms such as "passed".
+// grace period, this "log copy" is published as soon as its entry's causal past has passed. See giveup.go for all
+// timeouts and for terms such as "historic".
 type Merger struct {
 	subscribers Subscribers
 	streams     []*stream // only the streams that have waiting messages
@@ -156,7 +157,8 @@ func (g *Merger) Applied(p Place) {
 	l := g.log(p.Shard)
 	l.noteRewind(l.applied, p)
 	l.applied = p
-	// The log has not restarted, so these copies only appear later because its clock was set back. See passExpected.
+	// Drop the log copies that have lower indexes than p. The log has not restarted, so they only look newer than p
+	// because its clock was set back. See passExpected.
 	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {
 		g.popExpected(l)
 	}
@@ -168,7 +170,7 @@ func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
 	case g.discardReplay(&m): // a replay would repeat messages that clients got on earlier connections
-	// The message is also a replay, but a clock was set back.
+	// This is a replay too, although a clock that was set back makes it look newer.
 	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began():
 	case g.reaches(l.passed, m.Place), g.isSettled(&m): // the stream copy arrived first
 	case l.expects(m.Place): // both the replica and the leader delivered it
@@ -200,7 +202,7 @@ func (g *Merger) Reset(missed ...Place) {
 	callers := g.callers
 	g.streams, g.callers, g.bytes = nil, nil, 0
 	for _, l := range g.logs {
-		if n := len(l.waiting); n > 0 { // their streams skip these too
+		if n := len(l.waiting); n > 0 { // the waiting messages are discarded, so they count as missed too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
 		}
 		*l = logOrder{shard: l.shard, applied: l.applied, rewound: l.rewound, settled: cmp.Or(l.passed, l.settled)}
@@ -259,7 +261,7 @@ func (g *Merger) step() bool {
 		g.giveUpBefore(&next.waiting[0].Message)
 		g.passFirst(next)
 	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
-		// A sick node must not block this stream. The log copy must not overtake it either, as they may share a client.
+		// A stalled node must not block this stream. Nor may a log copy overtake it, as they may share a client.
 		g.passFirst(g.streams[other])
 	case due != nil:
 		guessed := !due.expected[0].hasPast()
@@ -398,7 +400,7 @@ func (g *Merger) ready(m *Message) bool {
 	if g.reaches(l.passed, m.Place) || g.reaches(l.settled, m.Place) {
 		return true // it won't be pushed, so waiting would only delay its stream
 	}
-	// The lists reveal earlier messages even if the sender didn't know the predecessor.
+	// l.expected and l.waiting reveal earlier messages even if the sender didn't know the predecessor.
 	return !g.lacksPredecessor(m) && !precedes(l.expected) && !precedes(l.waiting) && g.readable(m)
 }
 
@@ -459,8 +461,8 @@ func (g *Merger) passExpected(l *logOrder) {
 	if g.skipReplay(m.Place) { // this node has learned the cluster time since the copy arrived
 		return
 	}
-	// Its index has passed, but its time is later. Either the log has restarted, or its clock was set back after this
-	// message, in which case a push would duplicate it.
+	// A higher index has already passed, but this message has a later time. Either the log has restarted, or its clock
+	// was set back after this message, in which case a push would duplicate it.
 	if m.Place.Index < l.passed.Index {
 		g.subscribers.Drop(*m)
 		return

@@ -2,9 +2,10 @@ package broadcast
 
 import "time"
 
-// From level.Pasts on, an entry that may publish includes its causal past: the messages that its proposer had sent or
-// followed. A log copy waits for these messages, just as the stream copy does through its position in the stream. They
-// were all sent before the entry was proposed, so none of them can be waiting for the entry.
+// From level.Pasts on, a log entry that may publish includes its causal past: the messages that its proposer had sent
+// or depended on (see Hub.Follow). The copy of a message that comes from the log (the "log copy") waits for these
+// messages, just as the copy in the proposer's stream does through its position there. They were all sent before the
+// entry was proposed, so none of them can be waiting for the entry.
 //
 // A past is encoded as a list of causes. The first element is not a cause, but identifies the last message in the
 // proposer's stream.
@@ -13,7 +14,7 @@ import "time"
 type Tail struct {
 	Last uint64 // number of the last message
 
-	// Every message after number other has a place in this shard.
+	// Every message numbered higher than other comes from a write to this shard.
 	shard uint32
 	other uint64
 }

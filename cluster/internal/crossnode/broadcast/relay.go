@@ -6,8 +6,9 @@ import "time"
 // dies, a node that has no replica and is missing an older message disconnects its subscribers.
 const recentBytes = 64 << 10
 
-// Relay sends a log copy whose stream copy may never arrive, for the benefit of peers without a replica. It is never
-// resent: a peer that misses it detects the gap from the shard's next message.
+// Relay sends a write's message, as found in the log, to the peers, because the copy in its sender's stream may never
+// reach those without a replica. It is never resent: a peer that misses it detects the gap from the shard's next
+// message.
 func (h *Hub) Relay(m Message) {
 	f := frameOf(relay, &m, m.Causes, m.Sent)
 	f.stream, f.number = m.Stream, m.Number
@@ -17,7 +18,7 @@ func (h *Hub) Relay(m Message) {
 	}
 }
 
-// recentFrames holds a peer's most recent messages that have a place.
+// recentFrames holds the most recent messages published by a peer's writes.
 type recentFrames struct {
 	all   []kept
 	bytes int

@@ -15,8 +15,8 @@ const (
 	// messages, but nobody waits for it until it answers within half this time or catches up.
 	WaitTimeout = time.Second
 
-	// holdTime is the wait that the holding flag promises. It is shorter than WaitTimeout, because the first wait to
-	// time out also ends the later ones.
+	// holdTime is how long the holding flag promises that the publisher waits for a receiver. It is shorter than
+	// WaitTimeout, because the first wait to time out also ends the later ones.
 	holdTime = WaitTimeout / 2
 
 	// These limits bound the messages that a sender keeps for resending. A node that is missing an older message
@@ -60,7 +60,7 @@ type receiver struct {
 	Peer
 	stream   uint64        // the peer's stream, from the probe that starts each connection; 0 if none yet
 	number   uint64        // the last message that the peer has acknowledged
-	follows  uint64        // the last message that the peer has taken over
+	follows  uint64        // the last message for which the peer has confirmed a handover; see HandOver
 	holds    uint64        // the last message sent with the holding flag on the current connection
 	greeted  bool          // the peer has sent a receipt on the current connection
 	late     bool          // see WaitTimeout

@@ -1,11 +1,13 @@
 package broadcast
 
-// A log also delivers messages from before the node started, which clients already received on earlier connections.
-// This file distinguishes them from the messages that current subscribers need.
+// A write's message arrives both in its sender's stream (the "stream copy") and from the log (the "log copy"). But a
+// log also delivers messages from before the node started, which clients already received on earlier connections. This
+// file distinguishes them from the messages that current subscribers need.
 
-// historic reports whether a message is older than all subscribers, so that none of them can miss it. That no longer
-// holds once any message of its shard has passed, because they would see the gap. The entry's time is used only as a
-// last resort: a node that wasn't running has no other way to tell when a dead node published the message.
+// historic reports whether a message is older than all subscribers, so that none of them can miss it. Once any message
+// of its shard has passed (been pushed or given up on), it returns false, because subscribers would see the gap. The
+// entry's time is used only as a last resort: a node that wasn't running has no other way to tell when a dead node
+// published the message.
 func (g *Merger) historic(p Place) bool {
 	l := g.log(p.Shard)
 	return l.passed == Place{} && (g.reaches(l.replayed, p) || p.Time <= g.subscribers.Began())
@@ -35,8 +37,8 @@ func (g *Merger) discardReplay(m *Message) bool {
 }
 
 // unsent reports whether a historic message can still arrive in its stream, because its write was committed or applied
-// late. Otherwise the stream's first probe would have settled it. The log copy must not be published instead, because a
-// sender omits the writes that it received in a snapshot, and those can be arbitrarily old.
+// late. Otherwise the stream's first probe would have marked it as no longer needed. The log copy must not be published
+// instead, because a sender omits the writes that it received in a snapshot, and those can be arbitrarily old.
 func (g *Merger) unsent(m *Message) bool {
 	return m.hasPast() && !g.isSettled(m) && g.historic(m.Place) && g.subscribers.Hears(m.Stream)
 }
