@@ -24,7 +24,7 @@ type Recall struct {
 	cursor   uint64
 	asking   bool          // a request is in flight, or there is no node to ask
 	askedAt  time.Duration // when that request was made
-	index    uint64        // the replica must apply this first, or older writes would overwrite the uses
+	index    uint64        // the replica must first apply this index, or older writes would overwrite the use times
 	refusals int
 	timeouts int
 }
