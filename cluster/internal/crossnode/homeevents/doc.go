@@ -1,8 +1,9 @@
 // Package homeevents delivers the home shard's keyspace events to every node of a sharded cluster, once and in order.
+// The home shard is the one that holds all keys not matched by spread-keys.
 //
 // All replicas of the home shard derive the same events from its log, whose indexes continue across a split. A single
 // [Position] therefore records which events a node has published, regardless of where it got them. Each node has one
-// [Feed]. The Feed is a core: its owner reports what the local replica applies, passes in frames, and implements
+// [Feed]. The Feed does no I/O: its owner reports what the local replica applies, passes in frames, and implements
 // [Ports].
 //
 // # Protocol
@@ -18,7 +19,7 @@
 //
 // Requests and answers may be lost, duplicated or delayed, because each answer states the range that it covers. Time
 // only determines when a node retries. If no reachable peer still has some events, the node skips them and disconnects
-// their listeners.
+// their listeners (the clients that subscribe to keyspace events).
 //
 // A new process has no position. It adopts a peer's position, or its own replica's once that replica is the leader, so
 // replaying a log publishes nothing. It disconnects only the listeners that subscribed before the last event preceding

@@ -37,14 +37,16 @@ type Ports interface {
 	Elapsed() time.Duration
 }
 
-// Feed decides which of the home shard's events a node publishes, and where it gets them.
+// Feed decides which keyspace events a node publishes to its listeners (subscribed clients), and whether it gets them
+// from its own replica or from a peer. The events come from the home shard, which holds all keys not matched by
+// spread-keys.
 type Feed struct {
 	ports    Ports
 	position Position // all events up to here have been published or skipped
 
-	own      history // the local replica's events; outlives the replica, whose successor may not have them
+	own      history // the local replica's events; kept after it is removed, as the next one may not have them
 	applying bool    // the replica is appending to own
-	attached bool    // the replica also continues from position, so no peer is needed
+	attached bool    // own also has every event after position, so no peer is needed
 
 	unanswered bool     // the leader has not answered since the last Tick
 	resume     Position // the latest end of any history that starts after position; 0 if no gap is known
@@ -243,7 +245,7 @@ func (f *Feed) skipIfGone() bool {
 	if f.resume == 0 || slices.ContainsFunc(f.ports.Peers(), mayHave) {
 		return false
 	}
-	f.skip(max(f.resume, f.own.through), 0) // no listener is left for the events that are still kept
+	f.skip(max(f.resume, f.own.through), 0) // skip disconnects the listeners, so skip the available events too
 	return true
 }
 

@@ -12,8 +12,8 @@ type Position uint64
 // indexBits is enough for five years at 100,000 entries per second. Positions keep increasing even if a log exceeds it.
 const indexBits = 44
 
-// Origin returns the position before the first entry of a branch (see raft.BranchOf). An entry's position is the origin
-// plus its index.
+// Origin returns the position before the first entry of a branch of the Raft log (see raft.BranchOf). An entry's
+// position is the origin plus its index.
 func Origin(branch uint32) Position { return Position(branch+1) << indexBits }
 
 // Event is a keyspace event: see cache.Event.
