@@ -7,7 +7,8 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Never is the floor of a node that has free memory: no key is cold enough to be evicted on its behalf.
+// Never is the eviction floor (see Divide) of a node that has free memory: no key is cold enough to be evicted on that
+// node's behalf.
 const Never cache.Coldness = math.MaxUint64
 
 // reservePart makes a node keep 1/64 of its limit free, so that warm shards can grow while cold ones make room.
@@ -41,7 +42,7 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	for i, n := range needs {
 		// With only one shard, its leader always evicts, even if this node doesn't know its coldness yet.
 		if (cold(n) || len(needs) == 1) && quotas[i] < n.Wants {
-			// The leader evicts to cover the shortfall. Other shards pay only once it has no cold keys left.
+			// The leader evicts to cover the shortfall. Other shards shrink only once it has no cold keys left.
 			quotas[i] = max(0, left-reserve)
 			left, spare = left-quotas[i], spare+n.Wants-quotas[i]
 		}

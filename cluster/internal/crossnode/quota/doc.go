@@ -1,5 +1,5 @@
 // Package quota decides how much each shard of a cluster may grow, so that no node exceeds its maxmemory and the
-// coldest keys are evicted, whichever shard they are in. It is a core: package node takes the measurements, sends the
+// coldest keys are evicted, whichever shard they are in. It does no I/O: package node takes the measurements, sends the
 // reports and evicts.
 //
 // A node holds replicas of several shards, but only a shard's leader admits its writes and evicts its keys. Each node
@@ -26,7 +26,7 @@
 // is a delta rather than a size, because shards share their actor's memory and the size of a single shard is unknown.
 // Any error in a delta lasts only until the next report.
 //
-// If a full node asked the leaders for each eviction, the cluster could write only its reserve per round trip, and
-// several full nodes would ask for the same room twice. If each node evicted only from the shards that it leads, it
-// would empty those shards to make room for the rest.
+// If a full node asked the leaders for each eviction, the cluster could write only as much per round trip as that node
+// keeps free in reserve, and several full nodes would ask for the same room twice. If each node evicted only from the
+// shards that it leads, it would empty those shards to make room for the rest.
 package quota

@@ -54,8 +54,8 @@ type Grant struct {
 	Ceiling int64 // what the node currently allows
 	Free    int64 // the limit if the shard got all of the node's free memory
 
-	next  uint64 // the index after the report's; 0 once Review has seen it applied
-	ahead *Row   // the report's row, if this replica had not yet applied its entry when it arrived
+	next  uint64 // the report's index plus 1; 0 once Review has seen that entry applied
+	ahead *Row   // the report's row if the reporting node was ahead of this replica, or else nil
 }
 
 // Grant converts a row of a report into a Grant. A row without an index is relative to the current entry: its node's
@@ -70,8 +70,8 @@ func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	return g
 }
 
-// Up to negligible bytes may be counted twice. Correcting such small amounts could admit a second small write after the
-// one that exceeds the limit.
+// negligible is how many bytes Review allows to be counted twice. Correcting such small amounts could admit a second
+// small write after the one that exceeds the limit.
 const negligible = 128 << 10
 
 // Review corrects a grant for entries that its report has already counted, because the reporting node may have been
@@ -121,7 +121,7 @@ func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	return r
 }
 
-// WithReserves raises the credit toward limit, as far as every node has that much memory free below its maxmemory.
+// WithReserves raises the credit toward limit, but not beyond the free memory that any node has below its maxmemory.
 func (r Room) WithReserves(grants []Grant, grown, limit int64) Room {
 	for _, g := range grants {
 		limit = min(limit, g.Free-grown)
