@@ -3,14 +3,15 @@ package repair
 import "time"
 
 const (
-	// rest is the ratio of elapsed time to work. It keeps the measured work at about half of the promised 2% of a core.
-	// The other half covers costs that can't be measured directly: timers, messages, and copy-on-write by writers.
+	// rest is how many units of elapsed time pay for one unit of work on digests. It keeps the measured work at about
+	// half of the promised 2% of a core. The other half covers costs that can't be measured directly: timers, messages,
+	// and copy-on-write by writers.
 	rest = 100
 
 	// maxSaved limits the unused time that later work may spend. It lets a small shard finish without pausing.
 	maxSaved = 100 * time.Millisecond
 
-	// handOver is the cost of passing a slice from one actor to another and back.
+	// handOver is the cost of passing a slice (one short step of a digest) from one actor to another and back.
 	handOver = 50 * time.Microsecond
 
 	// A slice of work that takes longer than these two limits allow is assumed to have been interrupted, and the excess

@@ -6,8 +6,8 @@
 //
 // # Design
 //
-// A digest covers a whole shard as of one log entry, and is computed incrementally from a copy-on-write snapshot (a
-// cut). Digests of key ranges would need no snapshot, but each node orders its keys by its own hash function, so every
-// range would require a scan of all keys. A running checksum, updated by each write, would slow down writes and would
-// miss a value that is corrupted without one.
+// A digest covers a whole shard as of one log entry, and is computed incrementally from a copy-on-write snapshot.
+// Digests of key ranges would need no snapshot, but each node orders its keys by its own hash function, so every range
+// would require a scan of all keys. A running checksum, updated by each write, would slow down writes and would miss a
+// value that is corrupted without being written.
 package repair
