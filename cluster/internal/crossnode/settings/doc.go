@@ -10,9 +10,9 @@
 // its configuration, and the new value replaces the stored one. A new node adopts the stored values. newer.go handles
 // values that older releases don't support.
 //
-// A cluster that was created sharded shares only notify-keyspace-events, and only if it has a home shard, because a
-// node without a replica of that shard receives the events that the replicas select. Such a cluster stores nothing
-// until the first CONFIG SET.
+// A cluster that was created sharded shares only notify-keyspace-events, and only if it has a home shard (for the keys
+// that spread-keys doesn't match). A node without a replica of that shard gets its keyspace events from the replicas,
+// so their setting decides which events it sees. Such a cluster stores nothing until the first CONFIG SET.
 //
 // Startup values can differ between nodes, and so can the unshared values in a sharded cluster. The nodes of any
 // cluster therefore exchange the values that must match, and report any difference. See [Compared].
