@@ -5,5 +5,5 @@
 // any goroutine without a lock.
 //
 // An offset is a wall clock minus this node's monotonic clock. It stays constant as time passes, so another node's
-// offset remains valid between its pulses.
+// offset remains valid between its heartbeats.
 package clock

@@ -21,7 +21,8 @@ type Median struct {
 
 const maxError = 500 * time.Millisecond
 
-// Offset returns the offset of a wall clock that reads now when the monotonic clock reads elapsed.
+// Offset returns the difference between a wall clock that reads now and this node's monotonic clock, which reads
+// elapsed.
 func Offset(now time.Time, elapsed time.Duration) time.Duration {
 	return time.Duration(now.UnixNano()) - elapsed
 }
@@ -55,7 +56,7 @@ func (m *Median) Bound(now time.Time, elapsed time.Duration) time.Time {
 }
 
 // Correct returns the median time if this node's clock is wrong. Otherwise it returns now, which is more accurate,
-// because the median lags by the pulses' transit time.
+// because the median lags by the heartbeats' transit time.
 func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
 	if ahead := m.Ahead(now, elapsed); ahead.Abs() > maxError {
 		return now.Add(-ahead)

@@ -55,12 +55,12 @@ func (s stepSum) at(elapsed time.Duration) time.Duration {
 }
 
 const (
-	// jitter is the largest change in the difference that is not treated as a step. A leader and a follower can each
-	// miss twice this much, which is covered by the millisecond that package raft subtracts from every lease.
+	// jitter is the largest change in the difference that is not treated as a clock step. A leader and a follower can
+	// each miss twice this much, which is covered by the millisecond that package raft subtracts from every lease.
 	jitter = 250 * time.Microsecond
 
-	// A step larger than largeStep, in either direction, ends all leases, since it may be the net effect of a longer
-	// suspend and a wall clock correction.
+	// largeStep is the size above which a step, in either direction, ends all leases, since it may be the net effect of
+	// a longer suspend and a wall clock correction.
 	largeStep = 10 * time.Millisecond
 
 	// defaultLease must not be below the default of raft.Options.ElectionMin.
