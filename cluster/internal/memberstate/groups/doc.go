@@ -4,7 +4,7 @@
 // The member actor owns one Table, and passes it every update. The member's other components read it through Facts:
 //
 //	news := table.Note(reports, serving, self, now)      // from this node's replicas
-//	news = table.Hear(from, claim, version, slack, now)  // from a leader's pulse
+//	news = table.Hear(from, claim, version, slack, now)  // from a leader's heartbeat
 //	table.Show(topology)                                 // from the meta group
 //
 //	f := table.Facts(self, topology, now)

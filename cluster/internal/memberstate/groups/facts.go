@@ -69,8 +69,8 @@ func (f Facts) Members(g raft.Group) []raft.Member {
 // Settled reports whether no membership change was in progress when the group's leader last reported.
 func (f Facts) Settled(g raft.Group) bool { return f.list(g).settled }
 
-// MetaLeaderHas reports whether another node recently led the meta group with this topology version. Only claims that
-// arrived after since count, because the leader may have moved on after an earlier one.
+// MetaLeaderHas reports whether another node recently led the meta group with this topology version. Only heartbeats
+// that arrived after since count, because the leader may have moved to a newer version after an earlier one.
 func (f Facts) MetaLeaderHas(version raft.Index, since time.Duration) bool {
 	list := &f.table.claimed[Meta]
 	heard := list.until - listTTL

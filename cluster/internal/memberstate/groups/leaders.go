@@ -6,7 +6,8 @@ import (
 	"duva/raft"
 )
 
-// leaders tracks which node leads each group, based on pulses and on this node's own replicas.
+// leaders tracks which node leads each group, based on other nodes' pulses (heartbeats) and on this node's own
+// replicas.
 type leaders []lead // indexed by group
 
 // lead is a group's leader in the highest term that this node knows. It is never replaced by an older term, so two
@@ -30,7 +31,7 @@ func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.
 	return news
 }
 
-// prolong extends a claim that has just arrived in a slow pulse.
+// prolong extends a claim that has just arrived, by the extra time that its sender may take to repeat it.
 func (l leaders) prolong(g raft.Group, term raft.Term, slack time.Duration) {
 	if l[g].term == term {
 		l[g].until += slack
