@@ -15,8 +15,8 @@ const (
 	// batchTime is how long a Change waits for more shards, so that a node with many shards logs few lines.
 	batchTime = time.Second
 
-	// electionTime is Raft's shortest election timeout. A leader that hands over sends pulses until the end, so one
-	// that has been silent for this long was voted out.
+	// electionTime is Raft's shortest election timeout. A leader that hands over voluntarily keeps sending heartbeats,
+	// so one that has been silent for this long must have been replaced by an election.
 	electionTime = 150 * time.Millisecond
 
 	// quorumTime is how long a shard must be leaderless, and a node silent, before the quorum counts as lost.
@@ -25,7 +25,7 @@ const (
 	// startupTime replaces quorumTime for a shard that has had no leader yet, because nodes rarely start together.
 	startupTime = 10 * time.Second
 
-	// pauseTime is the shortest pause of this node that is worth a line.
+	// pauseTime is the shortest pause of this process that is logged.
 	pauseTime = 2 * time.Second
 )
 
@@ -42,7 +42,7 @@ const (
 	QuorumRestored                     // there is a leader again after QuorumLost
 	FullSyncStarted                    // the leader is sending a snapshot to this node
 	FullSyncFinished                   // this node has loaded that snapshot
-	Paused                             // this node did not run for Duration; there are no shards
+	Paused                             // this node did not run for Duration; Shards is empty
 )
 
 // Change is one line of the server log.
@@ -79,8 +79,8 @@ type announced struct {
 	syncedAt time.Duration // when the running full sync started; 0 if there is none
 }
 
-// Observe returns the changes that are due. The caller must call it at every beat, because a longer gap is taken for a
-// pause of this node.
+// Observe returns the changes that are due. Call it on every timer tick, because it treats a longer gap between calls
+// as a pause of this node.
 func (a *Announcer) Observe(f groups.Facts, nodes *neighbours.Table) []Change {
 	if pause := f.Now - a.observed; a.started && pause >= electionTime {
 		a.resumed, a.pause = f.Now, pause
@@ -105,7 +105,7 @@ func (a *Announcer) Observe(f groups.Facts, nodes *neighbours.Table) []Change {
 	return a.takeDue(f)
 }
 
-// justResumed reports whether this node has not run long enough to tell the silence of others from its own pause.
+// justResumed reports whether this node was paused so recently that its own pause could explain other nodes' silence.
 func (a *Announcer) justResumed(now time.Duration) bool {
 	return a.resumed != 0 && now-a.resumed < electionTime
 }
@@ -122,7 +122,8 @@ func (a *Announcer) observeLeader(f groups.Facts, nodes *neighbours.Table, shard
 	if leader != s.leader || s.leaderLost {
 		c.Kind = a.cause(f, nodes, s, leader)
 		if c.Kind == FailedOver && s.leader != f.Self && !a.justResumed(f.Now) {
-			c.Duration = max(c.Duration, nodes.Of(s.leader).Silence(f.Now)) // its claims outlive a frozen leader
+			// A frozen leader is still listed as the leader for a while, so count its whole silence.
+			c.Duration = max(c.Duration, nodes.Of(s.leader).Silence(f.Now))
 		}
 		a.add(c, shard, f.Now)
 	}
@@ -130,7 +131,8 @@ func (a *Announcer) observeLeader(f groups.Facts, nodes *neighbours.Table, shard
 	a.started = true
 }
 
-// cause decides why a shard has a new leader. Raft does not tell other nodes, so it goes by the old leader's state.
+// cause decides why a shard has a new leader. Raft doesn't report the reason to other nodes, so cause infers it from
+// the old leader's state.
 func (a *Announcer) cause(f groups.Facts, nodes *neighbours.Table, s *announced, leader raft.NodeID) ChangeKind {
 	remote := s.leader != f.Self
 	switch {
@@ -175,7 +177,8 @@ func (a *Announcer) observeLeaderless(f groups.Facts, nodes *neighbours.Table, s
 	}
 }
 
-// voters returns the nodes that vote in a shard. A node without a replica only knows where the votes should be.
+// voters returns a shard's voters. If this node has no replica of the shard, it returns the voters that the topology
+// has planned.
 func voters(f groups.Facts, shard int) (ids []raft.NodeID) {
 	for _, m := range f.Reports[groups.Of(shard)].Config.Members {
 		if m.Voter {
@@ -212,7 +215,7 @@ func (a *Announcer) observeFullSync(now time.Duration, shard int, r *replica.Rep
 	}
 }
 
-// add adds a shard to the pending change that is like c, or else queues c.
+// add adds a shard to the pending change with the same kind and leaders as c, creating that change if necessary.
 func (a *Announcer) add(c Change, shard int, now time.Duration) {
 	i := slices.IndexFunc(a.pending, func(p Change) bool {
 		return p.Kind == c.Kind && p.Leader == c.Leader && p.Previous == c.Previous

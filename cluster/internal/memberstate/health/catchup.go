@@ -88,7 +88,8 @@ func (r *Readiness) Watch(f groups.Facts, shard int) (received uint64, read bool
 // ReadBegun records that a read requested by Watch is in flight.
 func (r *Readiness) ReadBegun(shard int) { r.of(shard).reading = true }
 
-// ReadEnded records that such a read has finished, and whether the replica applied its index in time.
+// ReadEnded records that a read requested by Watch has finished, and whether the replica applied the read index in
+// time.
 func (r *Readiness) ReadEnded(shard int, applied bool) { r.of(shard).readEnded(applied) }
 
 // Usable reports whether clients may use this node's replica of a shard. They don't use a new replica until it has

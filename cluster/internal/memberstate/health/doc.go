@@ -1,6 +1,6 @@
 // Package health decides whether a member is ready for clients, and detects the events that its operator should see.
 //
-//   - Readiness checks the node's replicas on every beat, and returns the reason why clients should not connect.
+//   - Readiness checks the node's replicas on every timer tick, and returns the reason why clients should not connect.
 //   - FirstCopies makes a new cluster's clients wait until its servers have their replicas.
 //   - Chronicle compares successive views of the cluster, and describes the changes.
 //   - Announcer finds the elections, failovers, lost quorums and full syncs that belong in the server log.

@@ -11,10 +11,10 @@ import (
 // Emptied remembers which shards have lost their keys because they lost their quorum. Clients get no error that reveals
 // this loss, only cache misses. An Emptied is immutable, so any goroutine may read it. A nil *Emptied has no shards.
 type Emptied struct {
-	until []time.Duration // by shard: when its finding expires
+	until []time.Duration // by shard: when to stop reporting the loss
 }
 
-// emptiedTTL is how long a finding reports an emptied shard.
+// emptiedTTL is how long HEALTH FINDINGS reports an emptied shard.
 const emptiedTTL = 10 * time.Minute
 
 // EmptiedBetween returns the shards that lose their keys between the known topology and the next one.

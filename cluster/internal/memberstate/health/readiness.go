@@ -45,7 +45,7 @@ type Facts struct {
 	Waiting string // why the cluster has not accepted the node yet; may be empty
 	Rival   string // see RivalSearch.Superior
 
-	Restarted   bool // an earlier process at its address was a member
+	Restarted   bool // an earlier process at this node's address was a member
 	ChecksClone bool // see clusterjoin.CloneCheck
 	Listening   bool // see clusterjoin.ReuseGuard
 	Vacated     bool // see clusterjoin.ReuseGuard
@@ -132,7 +132,7 @@ func (r *Readiness) unprepared(f *Facts) string {
 // could not elect a new one. A member that is down has no connection in either direction, so it causes no delay.
 // Facts.Dead is no help here: a member that answers probes at the old address looks dead too.
 func (r *Readiness) unconnected(f *Facts) string {
-	if f.Now >= dnsTime || r.InMemory { // in memory, uncopied waits for every voter
+	if f.Now >= dnsTime || r.InMemory { // an in-memory node waits for every voter in uncopied instead
 		return ""
 	}
 	for _, m := range f.Topology.Members {
@@ -140,7 +140,7 @@ func (r *Readiness) unconnected(f *Facts) string {
 			continue
 		}
 		switch n := f.Neighbours.Of(m.ID); {
-		case n.Linked && n.Heard == 0: // pulses arrive only on a connection that the sender has opened
+		case n.Linked && n.Heard == 0: // heartbeats arrive only on a connection that the sender has opened
 			return "node " + m.Client + " has not connected to this node yet"
 		case !n.Linked && n.Heard != 0 && n.Silence(f.Now) < neighbours.CallAfter:
 			return "this node has not connected to node " + m.Client + " yet"
@@ -154,7 +154,7 @@ func (f *Facts) Removal() string {
 	switch {
 	case f.Forgotten:
 		return "the cluster has removed this node"
-	case f.Vacated && len(f.Topology.Members) <= 1: // with more members, it is about to stop being vacated
+	case f.Vacated && len(f.Topology.Members) <= 1: // with more members, Vacated is about to be cleared
 		return "this node was removed from its cluster and reset, or has lost its directory: " +
 			"CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	}

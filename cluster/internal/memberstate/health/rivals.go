@@ -20,9 +20,9 @@ const (
 	calmSearch  = time.Minute
 )
 
-// RivalSearch asks the addresses in join which cluster they belong to. A node with a log never joins another cluster on
-// its own, so nothing else would notice that a deployment's servers have formed several clusters. See
-// clusterjoin.Rivalry.
+// RivalSearch asks the addresses in the join setting which cluster they belong to. A node with a log never joins
+// another cluster on its own, so nothing else would notice that a deployment's servers have formed several clusters.
+// See clusterjoin.Rivalry.
 type RivalSearch struct {
 	next     time.Duration
 	fellows  []string // addresses in join that are known to be in this cluster; they aren't asked again
@@ -33,7 +33,7 @@ type RivalSearch struct {
 func (s *RivalSearch) Superior() string { return s.superior }
 
 // Begin reports whether a round is due, and returns the nodes to ask. targets are the addresses in join. A vacated node
-// asks nobody, because it serves no keys anyway.
+// (see clusterjoin.ReuseGuard) asks nobody, because it serves no keys anyway.
 func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nodes []peer.Address, due bool) {
 	if f.Now < s.next || !f.IsMember() {
 		return nil, false
