@@ -8,7 +8,7 @@
 //	survey.Limit(in)
 //	places := placement.Plan(in) // to propose
 //
-// Each group's leader then asks its Mover on every beat:
+// Each Raft group's leader then asks its Mover on every timer tick:
 //
 //	order := mover.Next(facts, group) // to pass to the replica
 //	mover.Ended(group, result, now)

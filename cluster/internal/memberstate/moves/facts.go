@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// SilentAfter is how long a member can go without a pulse before it stops getting new replicas.
+	// SilentAfter is how long a member can go without a pulse (heartbeat) before it stops getting new replicas.
 	SilentAfter = time.Second
 
 	// absentAfter is how long a member can go without a pulse before it loses the replica assignments for which it has

@@ -10,8 +10,8 @@ import (
 	"duva/raft"
 )
 
-// HeardSince reports whether every member other than but has either sent a pulse after since or is considered silent.
-// Until then, CheckForget could count the vote of a member that has just died.
+// HeardSince reports whether every member, ignoring except, has either sent a heartbeat after since or is considered
+// silent. Until then, CheckForget could count the vote of a member that has just died.
 func (f Facts) HeardSince(since time.Duration, but raft.NodeID) bool {
 	return !slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool {
 		return m.ID != but && m.ID != f.Self && f.Neighbours.Of(m.ID).Heard <= since && !f.Silent(m.ID)
@@ -20,7 +20,9 @@ func (f Facts) HeardSince(since time.Duration, but raft.NodeID) bool {
 
 // CheckForget returns the reason why an operator must not remove a member, or "" if that is allowed.
 func (f Facts) CheckForget(id raft.NodeID) string {
-	if f.InMemory && f.Silent(id) { // its vote is gone for good, and the quorum loss check may be waiting for it
+	// Without a disk, the member's vote is permanently lost anyway, and the check for a lost quorum may be waiting for
+	// this member.
+	if f.InMemory && f.Silent(id) {
 		return ""
 	}
 	return placement.CheckForget(f.Input(), id, f.Members)

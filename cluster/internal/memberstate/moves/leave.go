@@ -9,8 +9,8 @@ import (
 	"duva/raft"
 )
 
-// Transferable returns the groups that this node leads and that have other voters. Inherited shards come first; see
-// "Stops" in the package comment.
+// Transferable returns the Raft groups that this node leads and that have other voters. Inherited shards, whose
+// preferred leader is another node, come first; see "Stops" in the package comment.
 func Transferable(f groups.Facts) []raft.Group {
 	var inherited, own []raft.Group
 	otherVoter := func(m raft.Member) bool { return m.Voter && m.Node != f.Self }
@@ -62,8 +62,8 @@ func heirRanks(f groups.Facts, passed int) map[raft.NodeID]int {
 	return ranks
 }
 
-// returnTime is how long after a node begins to stop that shards return to their preferred leaders without delay. It
-// allows for 30 transfers.
+// returnTime is the period after a node begins to stop during which shards return to their preferred leaders without
+// delay. It allows for 30 transfers.
 const returnTime = 30 * TransferPeriod
 
 // stop records that another node has begun to stop.

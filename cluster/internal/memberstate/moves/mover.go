@@ -16,12 +16,12 @@ const (
 	// TransferPeriod is the interval between leadership transfers, chosen so that each one finishes quickly.
 	TransferPeriod = 100 * time.Millisecond
 
-	outcomeTimeout = 2 * time.Second        // for the outcome of a step
+	outcomeTimeout = 2 * time.Second        // how long to wait for the outcome of a step
 	retryPause     = 100 * time.Millisecond // the delay after a failed step
-	answerTimeout  = time.Second            // for the release of a replica
+	answerTimeout  = time.Second            // how long to wait for a node to release a replica
 
-	// releaseTime is how long a node stops using a released replica. If the replica still exists after that, the node
-	// uses it again. The leader relies on a release for only half this time.
+	// releaseTime is how long a node stops using a replica that it has released in preparation for its removal. If the
+	// replica still exists after that, the node uses it again. The leader relies on a release for only half this time.
 	releaseTime = 6 * time.Second
 )
 
