@@ -57,7 +57,7 @@ func (t *Table) prolongNeeded(f groups.Facts) {
 	}
 }
 
-// Keep records the nodes that the links maintain connections to, and reports whether the list has changed.
+// Keep records the nodes that this node maintains connections to, and reports whether the list has changed.
 func (t *Table) Keep(all []peer.Address) (changed bool) {
 	if slices.Equal(all, t.kept) {
 		return false
@@ -81,7 +81,7 @@ func (t *Table) Introduce(members []peer.Address, now time.Duration) {
 }
 
 // Greet records the address of another node in this cluster that has connected or replied to this one. It reports
-// whether that address is new to the links.
+// whether that address is missing from the list last passed to Keep.
 //
 // The topology may be missing the address too, if it is stale or empty. But the node may lead a group that has a
 // replica here, and that replica cannot reply without a connection. A node that was forgotten while it was down also
@@ -89,7 +89,7 @@ func (t *Table) Introduce(members []peer.Address, now time.Duration) {
 func (t *Table) Greet(known *topology.Topology, who *peer.Identity, now time.Duration) (news bool) {
 	if m := known.Member(who.Node); m != nil && m.Life >= who.Life {
 		if n := t.known[who.Node]; n != nil && m.Life == who.Life {
-			n.life = 0 // a clone may have answered while this process could not
+			n.life = 0 // trust the topology again; a clone may have answered in this process's place
 		}
 		return false
 	}

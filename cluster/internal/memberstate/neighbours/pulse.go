@@ -31,7 +31,7 @@ const (
 // slowBit is set in the encoded topology version of a slow pulse.
 const slowBit raft.Index = 1 << 63
 
-// Slack returns how much later than the usual beat the next pulse may arrive.
+// Slack returns how much longer than the normal interval the next pulse may take to arrive.
 func (p *Pulse) Slack() time.Duration {
 	if p.Slow {
 		return slowPeriod

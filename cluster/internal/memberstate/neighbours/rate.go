@@ -10,10 +10,11 @@ import (
 	"duva/raft"
 )
 
-// If every node sent every other node 20 pulses a second, the traffic would grow quadratically with the cluster. In a
-// large cluster, a node therefore sends a pulse on every beat only to its leaders and followers, where the pulse shares
-// a packet with Raft heartbeats. Other nodes get slow pulses, plus an immediate one when the node gains or loses
-// leadership of a group. Each pulse says whether it is slow, so the sender and receiver need not agree on the topology.
+// If every node sent every other node 20 pulses (node-level heartbeats) a second, the traffic would grow quadratically
+// with the cluster. In a large cluster, a node therefore sends a pulse on every beat (timer tick) only to its leaders
+// and followers, where the pulse shares a packet with Raft heartbeats. Other nodes get slow pulses, plus an immediate
+// one when the node gains or loses leadership of a group. Each pulse says whether it is slow, so the sender and
+// receiver need not agree on the topology.
 
 const (
 	slowPeriod   = 500 * time.Millisecond

@@ -40,7 +40,7 @@ type Comparison struct {
 }
 
 // CompareSettings finds the settings on which connected members differ from this node. Older releases don't send their
-// values, so for such a member, stored returns the shared settings that a replicated cluster has stored for it.
+// values. For such a member, it calls stored to get the shared settings that a replicated cluster has stored for it.
 func (t *Table) CompareSettings(
 	f groups.Facts, own settings.Values, stored func(topology.Member) settings.Values,
 ) (c Comparison) {
@@ -75,8 +75,8 @@ func (c *Comparison) add(address string, own, other settings.Values) {
 	}
 }
 
-// OtherOrigins returns the address of a node whose recent pulse has a different origins hash, or "". If there are
-// several, it returns the highest address.
+// OtherOrigins returns the address of a node whose recent heartbeat has a hash of the origin settings other than own,
+// or "". If there are several, it returns the highest address.
 func (t *Table) OtherOrigins(own uint32, now time.Duration) (address string) {
 	for _, n := range t.known {
 		if n.heardLately(now) && n.origins != own {

@@ -25,11 +25,11 @@ type Table struct {
 type Neighbour struct {
 	Address      string        // its peer address; "" if not known yet
 	Linked       bool          // this node is connected to it
-	Heard        time.Duration // when its last pulse arrived; 0 if none has
+	Heard        time.Duration // when its last pulse (heartbeat) arrived; 0 if none has
 	Offset       int64         // see Pulse
 	SentinelPort int           // its sentinel-port setting
 
-	life     uint64        // the life in which it reported Address; 0 if Address came from the topology
+	life     uint64        // the incarnation that reported Address; 0 if Address came from the topology
 	until    time.Duration // when to disconnect, unless the node is still needed
 	links    uint64        // number of connections to it so far
 	slack    time.Duration // the Slack of its last pulse
@@ -40,8 +40,8 @@ type Neighbour struct {
 }
 
 const (
-	// CallAfter is how long the members of an in-memory cluster go without a pulse from another member before they call
-	// its address. See clusterjoin.Discovery.Called.
+	// CallAfter is how long the members of an in-memory cluster go without a pulse from another member before they
+	// contact its address, in case it has restarted. See clusterjoin.Discovery.Called.
 	CallAfter = 400 * time.Millisecond
 
 	// pulseTTL is how long the clock and the origins hash in a pulse stay valid.
