@@ -30,7 +30,7 @@ func (p *Policy) Protect(port liveness.Packets) liveness.Packets {
 //
 // Packets are encrypted with AES-256-GCM under HMAC-SHA256(key, salt). The salt is random, so no derived key is used
 // twice and the nonce can be zero. For a moment, only some members know a new key, and they drop the other members'
-// packets. Pulses over TCP still show that those members are alive.
+// packets. Heartbeats over TCP still show that those members are alive.
 type encryptedPackets struct {
 	liveness.Packets
 	policy *Policy

@@ -22,8 +22,8 @@ const (
 )
 
 // Policy computes one node's requirements for peers. Handshakes run outside the member actor and cannot wait for it, so
-// Policy keeps its state in immutable values behind atomic pointers. Only the member actor calls Presume and Learn, and
-// Presume must be called before any other method.
+// Policy keeps its state in immutable values behind atomic pointers. Presume must be called before any other method.
+// After that first call, only the member actor calls Presume and Learn.
 type Policy struct {
 	Secret bool              // the node has a cluster-secret-file
 	TLS    bool              // the node has tls-cluster enabled
