@@ -24,7 +24,7 @@ func UserChanges(old, next *acl.Users) (changes []topology.TextChange) {
 	return changes
 }
 
-// StoredUsers converts changes to stored definitions into changes to ACL users.
+// StoredUsers converts definition changes into the form that package acl expects.
 func StoredUsers(changes []topology.TextChange) []acl.Stored {
 	stored := make([]acl.Stored, len(changes))
 	for i, c := range changes {

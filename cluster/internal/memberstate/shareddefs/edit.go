@@ -110,7 +110,7 @@ func (q *Queue) Next(e *Edit, f Facts) Step {
 	if q.First() != e {
 		return Step{}
 	}
-	open := e.offer != nil && e.offer.unanswered && !e.offer.overtaken // rule 2
+	open := e.offer != nil && e.offer.unanswered && !e.offer.overtaken // rule 2 in doc.go
 	switch {
 	case open && e.offer.applied:
 		return q.complete(f.Version, f.Now)
@@ -130,13 +130,13 @@ func (e *Edit) compute(f Facts) Step {
 	e.offer = nil
 	changes, err := e.Changes()
 	if err != nil || len(changes) == 0 {
-		if !e.current { // rule 3
+		if !e.current { // rule 3 in doc.go
 			return Step{Action: Refresh}
 		}
 		return Step{Action: End, Err: err}
 	}
 	e.offer = &offer{Entry: topology.Entry{
-		Kind: kinds[e.Kind].entry, Base: f.Version, Texts: changes, // rule 1
+		Kind: kinds[e.Kind].entry, Base: f.Version, Texts: changes, // rule 1 in doc.go
 		Node: topology.Member{ID: f.Self}, Number: int(int32(f.Random())),
 	}}
 	if refusal := e.offer.CheckTexts(); refusal != "" {
@@ -162,7 +162,8 @@ func (q *Queue) Proposed(e *Edit, o Outcome, now time.Duration) Step {
 	case o.Refusal != "" && o.Version == e.offer.Base && !e.offer.unanswered:
 		return Step{Action: End, Err: errors.New(o.Refusal)}
 	case committed && o.Version > e.offer.Base:
-		// Every rejected offer is one more entry that this node must receive, possibly behind a snapshot.
+		// Wait before retrying: every rejected offer is one more entry that this node must receive, possibly behind a
+		// snapshot.
 		return Step{Action: CatchUp, Version: o.Version}
 	}
 	e.offer.unanswered = e.offer.unanswered || o.Result == raft.Unknown

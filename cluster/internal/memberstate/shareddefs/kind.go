@@ -15,7 +15,7 @@ type Kind int
 const (
 	Users Kind = iota
 	Libraries
-	Demands // see package peerauth; also holds the marker for a restore
+	Demands // the cluster port's requirements (see package peerauth), and the marker for a restore
 	Indexes
 	Settings
 

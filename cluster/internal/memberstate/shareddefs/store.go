@@ -28,7 +28,7 @@ const writePause = time.Second
 // Of returns the latest definitions of a kind. The caller must not modify them.
 func (s *Store) Of(k Kind) *topology.Texts { return &s.latest[k] }
 
-// Learn replaces the definitions of a kind if next is newer (rule 4). It returns the previous definitions.
+// Learn replaces the definitions of a kind if next is newer (rule 4 in doc.go). It returns the previous definitions.
 func (s *Store) Learn(k Kind, next topology.Texts) (before topology.Texts, newer bool) {
 	before = s.latest[k]
 	if next.Version <= before.Version {
