@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// sealGrace is how long slow nodes have to reach the seal after a child has a leader. After that, they need
-	// snapshots.
+	// sealGrace is how long slow nodes have to reach the seal (the parent's last entry) after a child shard has a
+	// leader. After that, they need snapshots.
 	sealGrace = 250 * time.Millisecond
 
-	// autoSplitPeriod is the interval between surveys while shards should split but are not allowed to.
+	// autoSplitPeriod is the interval between surveys of the members (see moves.Survey) while shards should split but
+	// are not allowed to.
 	autoSplitPeriod = 2 * time.Second
 )
 

@@ -3,8 +3,10 @@
 //
 //  1. The meta group's leader marks the shard in the topology, either for an operator's Request or because its
 //     Coordinator finds the shard too large.
-//  2. The shard's leader asks the members to divide their tables, until all have done so. Its Sealer sets the pace.
-//  3. It lets the origins accept their pending writes, and appends the seal. All replicas split at this entry.
+//  2. The shard's leader asks the members to divide their hash tables among the children, until all have done so. Its
+//     Sealer sets the pace.
+//  3. It flushes pending writes to the origins (backing databases), and appends the seal, the log entry at which all
+//     replicas split.
 //  4. Once a child has had a leader, the Coordinator records the end of the split in the topology.
 //
 // Package groups learns of the children before the last step, so clients don't have to wait for the meta group.

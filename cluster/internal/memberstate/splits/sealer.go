@@ -21,12 +21,14 @@ const (
 	announcePeriod = time.Second
 )
 
-// Sealer tracks the splits of the shards that this node leads. The zero value is ready to use.
+// Sealer tracks the splits of the shards that this node leads. To split a shard, its leader asks the members to divide
+// their hash tables, and then appends the seal, the log entry at which all replicas split. The zero value is ready to
+// use.
 //
 // An Attempt goes through Begin, Answered and Ended. Unblock then allows the next seal.
 type Sealer struct {
 	attempts []*Attempt     // by shard; nil if this node doesn't have to seal that shard
-	busy     bool           // the origins or Raft are preparing a seal
+	busy     bool           // a seal is waiting for writes to reach their origins, or for Raft
 	waits    []moves.Notice // by shard, whichever node leads it: why its split is waiting
 }
 
