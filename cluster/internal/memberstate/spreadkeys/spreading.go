@@ -1,5 +1,5 @@
-// Package spreadkeys decides which spread-keys list a node uses. A node with the wrong list would look for keys in the
-// wrong shards, and reply that they don't exist.
+// Package spreadkeys decides which spread-keys list a node uses. The list selects the keys that are spread over all
+// shards. A node with the wrong list would look for keys in the wrong shards, and reply that they don't exist.
 //
 // While a replicated cluster has a single shard, slots don't affect placement, so each node may have any list. The
 // first split, or the creation of a sharded cluster, fixes the list permanently. A cluster that has no list by then
@@ -9,7 +9,7 @@
 // holds a [Record]:
 //
 //	no record        the node has never had a list in this cluster, or has lost the file and searches its log
-//	an open record   the node has had a list, and divides no table until it knows the fixed list
+//	an open record   the node has had a list, and splits no shard until it knows the fixed list
 //	a fixed record   the node starts only with this list, and uses it if none is configured
 //
 // All lists are in the canonical form of config.Config.SpreadList, so equal strings match the same keys.
