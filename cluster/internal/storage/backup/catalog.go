@@ -37,7 +37,7 @@ func NewCatalog(files []string) (c Catalog) {
 	return c
 }
 
-// Of returns an owner's backups, newest first.
+// Of returns the backups of an owner (the cluster or standalone server that took them), newest first.
 func (c Catalog) Of(owner string) []Name {
 	return slices.DeleteFunc(slices.Clone(c.complete), func(n Name) bool { return n.Owner != owner })
 }

@@ -13,8 +13,9 @@ type Choice struct {
 }
 
 // Choose returns the newest backup, but skips owners whose last backup is empty, because a supervisor may restart a
-// server without its disk before anyone can restore it. If such an owner once had about as many keys as its
-// predecessor, its backup from before the loss is chosen. Choose returns an error if the operator has to decide.
+// server without its disk before anyone can restore it. If such an owner once had more than half as many keys as its
+// predecessor, its backup from before the loss is chosen. An owner is the cluster or standalone server that took a
+// backup. Choose returns an error if the operator has to decide.
 func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	var empty Manifest // the newest empty backup
 	var lost []Content // the skipped owners' backups from before their loss, newest first

@@ -10,8 +10,8 @@ type Retention struct {
 	Days   int // also keep the last backup of this many earlier UTC days, not counting days without one
 }
 
-// Expired returns the backups to delete after their owner has taken the backup last. It returns nothing unless last is
-// that owner's newest backup in the catalog.
+// Expired returns the backups to delete now that last has been taken. It considers only backups with the same owner
+// (cluster or standalone server), and returns nothing unless last is that owner's newest backup in the catalog.
 func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
 	name, _ := ParseName(last.File)
 	own, days := c.Of(name.Owner), 0
