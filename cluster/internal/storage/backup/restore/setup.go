@@ -38,8 +38,8 @@ func rulesOf(users *acl.Users) map[string]string {
 
 func (r *Restorer) sharded() bool { return len(r.Node.RoutedLayout().Present()) > 1 }
 
-// restoreShape shards the keys as the old cluster did, if this cluster is of the same kind. Without that, the keys
-// might not fit.
+// restoreShape shards the keys as the old cluster did, provided that both clusters have the same replicated setting.
+// Without those shards, the keys might not fit in memory.
 func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error) {
 	if s.Factor == 0 || s.Split != r.Config.Replicated {
 		return nil
@@ -58,9 +58,10 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	return err
 }
 
-// overrule returns the users to restore from s. Users that the old cluster stored get this server's configured rules as
-// their Start, so they override its configuration, as they would have when that cluster restarted. However, they never
-// remove the default user's password.
+// overrule returns the users to restore from s. Users that the old cluster stored itself must override this server's
+// configuration, as they would have when that cluster restarted. They therefore get this server's configured rules as
+// their Item.Start, so that the configuration doesn't count as edited. However, they never remove the default user's
+// password.
 func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	if !s.StoredUsers {
 		return s.Users
