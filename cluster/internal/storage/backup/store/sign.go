@@ -48,7 +48,7 @@ func (c credentials) sign(r *http.Request, body []byte, region string, now time.
 func hexHash(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }
 
 // canonical returns the URL of a key, or of the bucket if key is "". As signing requires, it escapes every byte except
-// letters, digits and -._~.
+// letters, digits and -._~, and the slashes in the path.
 func canonical(bucket url.URL, key string, query url.Values) string {
 	if key != "" || bucket.Path == "" {
 		bucket.Path += "/" + key

@@ -13,8 +13,8 @@ import (
 
 // Store is a flat collection of files. Its errors include the file name, and never contain secrets.
 type Store interface {
-	// Put creates a file with the bytes that write produces. about estimates their number, and must be at least half of
-	// it. After an error, the file is either complete or absent.
+	// Put creates a file with the bytes that write produces. about is an estimate of the file's size, and must be at
+	// least half of the real size. After an error, the file is either complete or absent.
 	Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error
 	// Get opens a file.
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
