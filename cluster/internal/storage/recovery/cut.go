@@ -19,8 +19,8 @@ import (
 // own clock.
 const cutSpread cache.Millis = 10_000
 
-// read feeds each history its entries. entries iterates over one history's entries. If until is set, it is called twice
-// per history.
+// read feeds each history its entries. The entries function iterates over one history's entries, and is called twice
+// per history if --until is set.
 func (p *planner) read(entries func(h *history, take func(step))) {
 	cuts := p.findCuts(entries)
 	for _, shard := range slices.Sorted(maps.Keys(p.histories)) {
@@ -64,9 +64,9 @@ func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 	return cuts
 }
 
-// distance scores how likely the entry is to be the reason for until. Lower is likelier, and never means impossible.
-// Most scripts don't flush, so a script counts only if its time matches exactly, and ranks after the flushes that the
-// report lists under that time.
+// distance scores how likely the entry is to be the reason for --until. A lower score is likelier, and the constant
+// never rules the entry out. Most scripts don't flush, so a script counts only if its time matches exactly, and ranks
+// after the flushes that the report lists under that time.
 func (s step) distance(until cache.Millis) cache.Millis {
 	switch {
 	case s.harmful && s.time >= until:
@@ -80,8 +80,9 @@ func (s step) distance(until cache.Millis) cache.Millis {
 // reachesCut reports whether index is at or after the cut.
 func (h *history) reachesCut(index uint64) bool { return h.cut.index != 0 && index >= h.cut.index }
 
-// setsClockBackToCut reports whether the next entry, s, sets the clock back for the very flush that until refers to. A
-// log's clock is set back only when a write arrives, so there may be no entry in between with a time before until.
+// setsClockBackToCut reports whether the log's clock was set back at the next entry, s, at or just before the flush
+// that --until refers to. The clock is set back only when a write arrives, so the log does not necessarily have an
+// entry older than until between that jump and the flush.
 func (h *history) setsClockBackToCut(s step, until cache.Millis) bool {
 	if s.time == 0 || s.index > h.cut.index || s.time > h.cut.time || h.cut.time-until >= flushSpread {
 		return false

@@ -35,7 +35,7 @@ type history struct {
 	config raft.Configuration // the configuration at its end; zero if unknown
 	bases  []base
 
-	cut        step         // see cut.go; may be in another history of this shard or an ancestor; zero if none
+	cut        step         // the flush that --until refers to, possibly in another history; zero if none (cut.go)
 	previous   position     // the last entry passed to add
 	stop       position     // the last entry that --until allows
 	refused    uint64       // the index of the first write that --until excludes; 0 if none
@@ -44,7 +44,7 @@ type history struct {
 	early      bool         // some write is older than --until, so everything before the strand is too
 }
 
-// base is a snapshot that a route can start from. The zero value means no snapshot.
+// base is a snapshot from which a shard can be rebuilt. The zero value means no snapshot.
 type base struct {
 	persist.Snapshot
 	latest cache.Millis // the snapshot contains no write later than this
@@ -60,9 +60,9 @@ type step struct {
 
 func (h *history) end() position { return position{h.shard, h.LastTerm, h.Hard.Last} }
 
-// add processes the next entry. Many entries can share a millisecond, so within until's own millisecond, entries are
-// kept up to the first that may be the reason for until. If the time goes backward, a clock was ahead, so the entries
-// excluded until then are included again. That applies only before the cut.
+// add processes the next entry. Many entries can share a millisecond, so those at exactly --until are kept up to the
+// first flush, script or crash. If an entry older than --until follows newer ones, a clock was ahead, so the entries
+// excluded so far are included again. That applies only before h.cut.
 func (h *history) add(s step, until cache.Millis) {
 	at := s.time
 	if at != 0 && h.reachesCut(s.index) {

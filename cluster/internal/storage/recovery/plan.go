@@ -26,7 +26,8 @@ type plan struct {
 	stale  bool    // every route comes from a node that had missed writes; see absentees
 }
 
-// route is one way to rebuild a shard: a base, followed by entries from the logs of the shard or its ancestors.
+// route is one way to rebuild a shard: an optional snapshot (the base), followed by entries from the logs of the shard
+// or its ancestors.
 type route struct {
 	base      base
 	legs      []leg
@@ -34,7 +35,7 @@ type route struct {
 	behind    bool   // the route is, or may be, missing entries from before --until
 }
 
-// leg is the range of a history's entries from after+1 to last.
+// leg is a range of entries, from after+1 to last, in a history (a contiguous run of a replica's log).
 type leg struct {
 	*history
 	after, last uint64
@@ -191,7 +192,7 @@ func (p *planner) routes(lineage []int) []route {
 		}
 		whole := leg{h, h.From.Index, h.stop.index}
 		switch {
-		case h.From.Chain != 0 || h.Hard.Last == 0: // it is missing the first entries, or is awaiting a copy
+		case h.From.Chain != 0 || h.Hard.Last == 0: // it lacks the first entries, or is still waiting to be copied
 		case len(lineage) > 1:
 			all = append(all, continued(inherited, lineage[1], whole)...)
 		case h.From.Index == 0 && p.layout != nil: // a standalone log starts from an RDB file's keys

@@ -22,8 +22,8 @@ type rebuilt struct {
 	corrected bool // the only damage to its snapshot was one flipped bit
 }
 
-// recoverShard writes a shard using the first route that works. It returns only output errors and downgrade.Error.
-// Other failures go into the report.
+// recoverShard writes a shard using the first of its routes (a snapshot plus log entries) that works. It returns only
+// output errors and downgrade.Error. Other failures go into the report.
 func (r *recovery) recoverShard(p plan, out *output) error {
 	for _, route := range p.routes {
 		h := route.final().history
@@ -151,7 +151,7 @@ func (r *recovery) apply(s *rebuilt, l leg, committed uint64) error {
 		s.lastWrite, s.roughly = cmp.Or(node.OutlineOf(lastWrite).Time, s.lastWrite), s.roughly && lastWrite == nil
 		r.progress.show(func() string { return fmt.Sprintf("entry %d of %d", entries[0].Index, l.last) })
 		flushes, err := s.Apply(span)
-		r.flushes = append(r.flushes, flushes...) // outlines don't show the flushes made by scripts
+		r.flushes = append(r.flushes, flushes...) // node.OutlineOf doesn't detect the flushes made by scripts
 		return err
 	})
 }

@@ -134,7 +134,7 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 }
 
 // sharedSettings returns the shared settings with the startup values of each of the cluster's final members. That way,
-// a new node configured like any one of them is not treated as edited.
+// if a new node is configured like any one of them, the restore doesn't mistake its configuration for an edited one.
 func (r *recovery) sharedSettings() (all []backup.Item) {
 	nodes := sliceutil.Map(r.setup.cluster.Members, func(m topology.Member) raft.NodeID { return m.ID })
 	for _, d := range r.dirs { // the members are unknown if the meta group is damaged
