@@ -35,7 +35,7 @@ type Disk struct {
 
 	restoring sync.Mutex
 	unlock    func() error // releases lockName; nil if this process doesn't hold that lock
-	unlockDir func()       // unlocks a directory that was taken over; the process keeps that lock, like the original
+	unlockDir func()       // unlocks a directory that was taken over; like the original, it normally stays locked
 	inherited []string     // the vital files found in that directory, until the repair is complete
 	loss      atomic.Pointer[loss]
 }
@@ -157,7 +157,7 @@ func (d *Disk) create(name string) (vfs.File, error) {
 	return h, nil
 }
 
-// holdOpen opens the file that is currently called present, to be tracked as name.
+// holdOpen opens the file at present, and returns a file that will be tracked under name.
 func (d *Disk) holdOpen(present, name string) (*file, error) {
 	content, err := d.openPlain(present, vfs.Read)
 	if err != nil {

@@ -63,14 +63,15 @@ func (d *Disk) takeOver(dir string) error {
 		if vital(name) {
 			d.inherited = append(d.inherited, name)
 		} else if unfinished, _ := path.Match("*.[0-9]*.tmp", path.Base(name)); unfinished {
-			_ = disk.RemoveAbandoned(name) // otherwise the original's writer would rename this partial copy into place
+			_ = disk.RemoveAbandoned(name) // it's a partial copy, which the original file's writer would rename
 		}
 	}
 	return nil
 }
 
-// lockLog takes the log's lock, unless the log belongs to someone else. The superblock decides that. If there is no
-// superblock, none of the log's files may be strange, which means that this process didn't put them there.
+// lockLog takes the log's lock, unless the log on disk belongs to another server. strange reports whether a file was
+// put there by someone other than this process. A strange superblock must be a copy of ours. If there is no superblock,
+// none of the log's files may be strange.
 func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	super, err := disk.Open(datadir.Super, vfs.Read)
 	switch {
