@@ -97,8 +97,8 @@ func (q *Query) begin(number int, counts []int) {
 	default:
 		st := s.q.statistics(counts)
 		q.round = appendFloat(Round{byte(number), 0}, st.meanLength)
-		for _, rarity := range st.idf {
-			q.round = appendFloat(q.round, rarity)
+		for _, idf := range st.idf {
+			q.round = appendFloat(q.round, idf)
 		}
 	}
 	if s.q.revised {

@@ -79,29 +79,29 @@ func (s *Search) recordSuffices(doc uint32) bool {
 
 // addRow loads a match and appends its row to the buffer.
 func (s *Search) addRow(doc uint32, key []byte) {
-	sh, h := &s.scan.rows, &s.row
+	rb, h := &s.scan.rows, &s.row
 	h.doc, h.key, h.content = doc, key, h.content[:0]
 	if s.recordSuffices(doc) {
 		s.loadRecord(h)
 	} else {
 		s.load(h)
 	}
-	switch n := len(sh.chunks); {
+	switch n := len(rb.chunks); {
 	case n == 0:
-		sh.chunks, sh.places = [][]byte{nil}, map[uint32]*[placeDocs]rowPlace{}
-	case len(sh.chunks[n-1]) >= chunkBytes, n == 1 && len(sh.chunks[0]) >= firstChunkBytes:
-		sh.chunks = append(sh.chunks, make([]byte, 0, chunkBytes+chunkBytes/8))
+		rb.chunks, rb.places = [][]byte{nil}, map[uint32]*[placeDocs]rowPlace{}
+	case len(rb.chunks[n-1]) >= chunkBytes, n == 1 && len(rb.chunks[0]) >= firstChunkBytes:
+		rb.chunks = append(rb.chunks, make([]byte, 0, chunkBytes+chunkBytes/8))
 	}
-	last := len(sh.chunks) - 1
-	if sh.recent == nil || sh.page != doc/placeDocs {
-		sh.turnTo(doc / placeDocs)
+	last := len(rb.chunks) - 1
+	if rb.recent == nil || rb.page != doc/placeDocs {
+		rb.turnTo(doc / placeDocs)
 	}
-	sh.recent[doc%placeDocs] = rowPlace{uint16(last), uint16(len(sh.chunks[last]))}
-	chunk := appendBytes(append(sh.chunks[last], 1), key)
+	rb.recent[doc%placeDocs] = rowPlace{uint16(last), uint16(len(rb.chunks[last]))}
+	chunk := appendBytes(append(rb.chunks[last], 1), key)
 	if s.q.withScores {
 		chunk = appendFloat(chunk, h.score)
 	}
-	sh.chunks[last] = appendBytes(chunk, h.content)
+	rb.chunks[last] = appendBytes(chunk, h.content)
 	s.left -= visitWork
 	s.scan.bytes += len(key)
 	if s.scan.bytes+s.result.rowBytes > maxResultBytes {
@@ -110,29 +110,29 @@ func (s *Search) addRow(doc uint32, key []byte) {
 }
 
 // turnTo makes the given page of places the current one, allocating it if necessary.
-func (sh *rowBuffer) turnTo(page uint32) {
-	sh.page, sh.recent = page, sh.places[page]
-	switch n := len(sh.spare); {
-	case sh.recent != nil:
+func (rb *rowBuffer) turnTo(page uint32) {
+	rb.page, rb.recent = page, rb.places[page]
+	switch n := len(rb.spare); {
+	case rb.recent != nil:
 		return
 	case n > 0:
-		sh.recent, sh.spare = sh.spare[n-1], sh.spare[:n-1]
+		rb.recent, rb.spare = rb.spare[n-1], rb.spare[:n-1]
 	default:
-		sh.recent = new([placeDocs]rowPlace)
+		rb.recent = new([placeDocs]rowPlace)
 	}
-	sh.places[page] = sh.recent
+	rb.places[page] = rb.recent
 }
 
 // emptied returns an empty buffer for the next index that reuses this buffer's pages.
-func (sh *rowBuffer) emptied() rowBuffer {
-	return rowBuffer{spare: slices.AppendSeq(sh.spare, maps.Values(sh.places))}
+func (rb *rowBuffer) emptied() rowBuffer {
+	return rowBuffer{spare: slices.AppendSeq(rb.spare, maps.Values(rb.places))}
 }
 
 // retract marks a matched document's row as invalid. It does nothing if the search has no rows.
-func (sh *rowBuffer) retract(doc uint32) {
-	if sh.places != nil {
-		at := sh.places[doc/placeDocs][doc%placeDocs]
-		sh.chunks[at.chunk][at.offset] = 0
+func (rb *rowBuffer) retract(doc uint32) {
+	if rb.places != nil {
+		at := rb.places[doc/placeDocs][doc%placeDocs]
+		rb.chunks[at.chunk][at.offset] = 0
 	}
 }
 
