@@ -22,8 +22,8 @@ type SyncTimer interface{ SyncTime() time.Duration }
 // UsersOwner is a Cluster that reports whether it stores its own users, in which case the configured ones are ignored.
 type UsersOwner interface{ OwnsUsers() bool }
 
-// PeerLines is a Cluster that can open a dedicated connection, for one client's WATCH and transactions, to each address
-// in session.Routes.Peers. Line is node.Line, which this package cannot import.
+// PeerLines is a Cluster that can open a dedicated connection (a line) to each address in session.Routes.Peers. Line is
+// node.Line, which this package cannot import.
 type PeerLines[Line interface{ Close() }] interface{ LineTo(peer string) Line }
 
 // EndingJournal is a Journal that can be shut down while its node keeps running. The node calls the methods in order.
