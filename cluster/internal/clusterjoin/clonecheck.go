@@ -37,7 +37,7 @@ func NewCloneCheck(self Process, recorded uint64, members []Address, join []stri
 func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	switch {
 	case c.Err != nil || c.From.Repl != q.self.Repl || ProvesCopy(q.refusal):
-	case q.maySucceed(c.From):
+	case q.mayBeSuccessorOf(c.From):
 		q.refusal = undecided(c.From).Refusal
 	case c.From.isCloneOf(q.self):
 		q.refusal = copyOf(c.From).Refusal
@@ -50,10 +50,10 @@ func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	return false
 }
 
-// maySucceed reports whether this process may be other's successor, rather than its clone. That is possible if both
-// have been started since the topology's record, and this one more often: the node may have moved here, and then
+// mayBeSuccessorOf reports whether this process may be other's successor, rather than its clone. That is possible if
+// both have been started since the topology's record, and this one more often: the node may have moved here, and then
 // crashed before it stored that the move was committed.
-func (q *CloneCheck) maySucceed(other Process) bool {
+func (q *CloneCheck) mayBeSuccessorOf(other Process) bool {
 	return other.isCloneOf(q.self) && other.Peer != q.self.Peer && q.recorded < other.Life && other.Life < q.self.Life
 }
 

@@ -3,10 +3,10 @@ package repair
 import "time"
 
 const (
-	// rest is how many units of elapsed time pay for one unit of work on digests. It keeps the measured work at about
-	// half of the promised 2% of a core. The other half covers costs that can't be measured directly: timers, messages,
-	// and copy-on-write by writers.
-	rest = 100
+	// restPerWork is how many units of elapsed time pay for one unit of work on digests. It keeps the measured work at
+	// about half of the promised 2% of a core. The other half covers costs that can't be measured directly: timers,
+	// messages, and copy-on-write by writers.
+	restPerWork = 100
 
 	// maxSaved limits the unused time that later work may spend. It lets a small shard finish without pausing.
 	maxSaved = 100 * time.Millisecond
@@ -28,7 +28,7 @@ type Budget struct {
 // Spend charges a slice of work that has just ended, given its duration and the size of its items.
 func (b *Budget) Spend(now, took time.Duration, bytes int) {
 	work := handOver + min(took, slowestSlice+time.Duration(bytes)*slowestByte)
-	b.paidAt = max(b.paidAt, now-maxSaved) + rest*work
+	b.paidAt = max(b.paidAt, now-maxSaved) + restPerWork*work
 }
 
 // Paid reports whether enough time has passed to pay for all slices so far.

@@ -10,11 +10,11 @@ import (
 	"duva/raft"
 )
 
-// HeardSince reports whether every member, ignoring except, has either sent a heartbeat after since or is considered
-// silent. Until then, CheckForget could count the vote of a member that has just died.
-func (f Facts) HeardSince(since time.Duration, but raft.NodeID) bool {
+// HeardSince reports whether every member other than the node except has either sent a heartbeat after since or is
+// considered silent. Until then, CheckForget could count the vote of a member that has just died.
+func (f Facts) HeardSince(since time.Duration, except raft.NodeID) bool {
 	return !slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool {
-		return m.ID != but && m.ID != f.Self && f.Neighbours.Of(m.ID).Heard <= since && !f.Silent(m.ID)
+		return m.ID != except && m.ID != f.Self && f.Neighbours.Of(m.ID).Heard <= since && !f.Silent(m.ID)
 	})
 }
 
