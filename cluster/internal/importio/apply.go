@@ -124,7 +124,7 @@ func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) err
 	}
 }
 
-// put queues one of a dump's commands on its lane.
+// put queues one of a dump's commands on its lane, a pipelined connection to the shard's leader.
 func (m *importing) put(db int, args [][]byte) error {
 	return m.laneFor(args).put(laneJob{db: db, offset: m.first}, args)
 }
@@ -227,7 +227,7 @@ func (m *importing) replied(job *laneJob, errText string) {
 	case m.skips != nil && m.skips.handleReply(command, errText):
 	case m.stream != nil:
 		err = m.plan.Ended(job.db, command, importer.Result{Fault: errText, Sent: job.queued, Came: m.srv.Node.Now()})
-	case errText != "": // a restore has no stream, so no command can arrive late
+	case errText != "": // a restore has no replication stream, so the failure cannot be due to a late command
 		err = m.plan.Failed(job.db, command, errText)
 	}
 	if err != nil {

@@ -212,7 +212,7 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 
 const (
 	redisDumpSuffix = datadir.RedisSuffix // appended to the name of a preserved Redis dump
-	maxRedisDumps   = 100                 // with this many preserved dumps, the server's own save fails
+	maxRedisDumps   = 100                 // a save fails if it would have to preserve more Redis dumps than this
 )
 
 // dumpKeeper is a vfs.Disk that preserves a Redis dump under another name before a new dump replaces it.

@@ -14,8 +14,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// OwnData describes the existing data, in the directory of a server without a write-ahead log, that a backup must not
-// replace. It returns "" if there is none. A file written by FetchDump does not count, or a server that never saves
+// OwnData describes any data in the server's directory that a backup must not replace, or returns "" if there is none.
+// It is for servers without a write-ahead log. A file written by FetchDump does not count, or a server that never saves
 // would go back to the same old backup on every startup.
 func OwnData(cfg *config.Config) string {
 	dump := dumpPath(cfg)
@@ -35,8 +35,8 @@ func OwnData(cfg *config.Config) string {
 }
 
 // FetchDump installs a backup as the RDB file of a server that has no OwnData. fetch writes the backup, and reports
-// whether one exists. datadir.Fetched holds the stamps of both the previous file and the new one, so a crash between
-// any two steps is safe.
+// whether one exists. datadir.Fetched holds the stamps (fingerprints) of both the previous file and the new one, so a
+// crash between any two steps is safe.
 func FetchDump(cfg *config.Config, fetch func(io.Writer) (found bool, err error)) error {
 	disk, dump := vfs.OS(cfg.Dir), dumpPath(cfg)
 	present := stampOf(dump)

@@ -17,8 +17,8 @@ import (
 	"duva/resp"
 )
 
-// fillWindow is the number of bytes after which Fill waits for all replies. It bounds the lanes' total memory,
-// regardless of their number.
+// fillWindow is the number of bytes after which Fill waits for all replies. It bounds the total memory of the lanes
+// (pipelined connections to the shard leaders), regardless of their number.
 const fillWindow = 4 << 20
 
 // Fill restores a dump into a cluster that is not yet serving clients, like Restore with Replace. It makes one attempt,

@@ -70,7 +70,8 @@ func (m *importing) finish(maxPause time.Duration, force bool) (done finished, e
 }
 
 // finishing is one attempt at FINISH. It does as much as possible before making the source reject writes, because Redis
-// sends that rejection even during a pause. The phases are:
+// sends that rejection even during a pause. Keys whose commands could not run locally have been set aside, and the
+// recopier copies their values from the source. The phases are:
 //
 //	the source accepts writes    catch up, and copy the keys that were set aside
 //	writes are paused            do both again for the last writes, and compare the keys

@@ -15,11 +15,11 @@
 //   - In a takeover, the first node of a cluster writes the keys to its logs, so that replicas receive them. All keys
 //     must fit on that node.
 //
-// The second way is through the lanes, which reach all nodes. Both of its users share importing.create, and
-// importing.repeat for keys that fail because of a failover:
+// The second way is through the lanes, which reach all nodes. Two methods use it. Both send the keys with
+// importing.create, and use importing.repeat to retry those that fail because of a failover:
 //
-//   - Server.Fill initializes a cluster from restore-from or a large file. Clients are waiting, so it overwrites keys
-//     and never rolls back.
+//   - Server.Fill initializes a cluster from restore-from or a large file. No clients are served yet, so it
+//     overwrites keys and never rolls back.
 //   - Server.Restore serves /api/restore while clients are active, so it checks permissions, memory and existing keys
 //     before it writes.
 package importio
@@ -263,7 +263,8 @@ func (m *importing) begin() (*sourceConn, error) {
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.Close)
-	before, unknown := m.askTargetStats() // if a server does not answer, all of its evictions count later
+	// A server that does not answer now is later charged with all of its evictions.
+	before, unknown := m.askTargetStats()
 	facts := importer.Facts(string(info.Text))
 	m.noteSource(facts)
 	switch {

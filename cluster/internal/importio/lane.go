@@ -17,8 +17,9 @@ const (
 	laneJobs       = 256      // the same limit in commands; both also limit what is in flight
 	laneRetryDelay = 100 * time.Millisecond
 
-	// wideLane multiplies these limits for the pieces of a large key, which cannot be spread over several stripes. A
-	// round of pieces then roughly fills a log entry. Only one such key is in flight at a time.
+	// wideLane multiplies these limits for the pieces of a large key, which cannot be spread over several lanes (see
+	// stripes.go). The pieces that are sent together then roughly fill a log entry. Only one such key is in flight at a
+	// time.
 	wideLane = 16
 )
 
@@ -279,7 +280,8 @@ func (l *lane) read(c *outbound.RedisConn) {
 		if moved {
 			job.slot = l.m.slotOf(job.args())
 		}
-		// No child shard can run a FLUSHALL meant for a single shard, so it is not retried there.
+		// A command with anySlot, such as a FLUSHALL meant for a single shard, is not retried on a shard that a split
+		// created, because no such shard can run it.
 		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) {
 			again = append(again, job)
 		} else {

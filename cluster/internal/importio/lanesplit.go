@@ -6,9 +6,9 @@ import (
 	"duva/resp"
 )
 
-// An import has a lane for each of the cluster's initial shards. If a lane's shard splits, the lane keeps its
-// connection as long as that node accepts all commands. After that, it hands its remaining commands to new lanes for
-// the child shards, and routes all later commands to them.
+// An import has a lane (a pipelined connection) for each of the cluster's initial shards. If a lane's shard splits, the
+// lane keeps its connection as long as that node accepts all commands. After that, it hands its remaining commands to
+// new lanes for the child shards, and routes all later commands to them.
 
 // anySlot is used as the slot of a command that has no keys, or has keys in several slots.
 const anySlot = -1
@@ -68,9 +68,9 @@ func (l *lane) childFor(args [][]byte) *lane {
 	return l.children[i]
 }
 
-// overtake fails the rejected jobs that would be out of order if they were retried after later, and returns the rest. A
-// node may reject some commands and run others, because it became leader in between, or because it leads only one of
-// the shard's children.
+// overtake fails the rejected jobs that must not be retried now that a later job has completed, because they would
+// run out of order, and returns the rest. A node may reject some commands and run others, because it became leader
+// in between, or because it leads only one of the shard's children.
 func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
 	if len(refused) == 0 || later.selects || later.checks {
 		return refused

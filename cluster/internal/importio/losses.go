@@ -9,7 +9,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// maxListed is the number of losses that a directory check lists individually. The rest are only counted.
+// maxListed is the number of losses (values that cannot be loaded completely) that a directory check lists
+// individually. The rest are only counted.
 const maxListed = 1000
 
 // lossList collects the losses that a directory check finds.

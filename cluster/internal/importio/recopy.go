@@ -8,8 +8,8 @@ import (
 	"duva/cluster/importer"
 )
 
-// recopier copies the keys that were set aside, in order with the stream (see importer.Plan.NextCopies). It is used
-// only by apply.
+// recopier copies keys from the source that were set aside because their commands could not run locally. It keeps the
+// copies in order with the replication stream (see importer.Plan.NextCopies), and is used only by apply.
 type recopier struct {
 	m      *importing
 	source *sourceConn // nil between passes
@@ -26,9 +26,9 @@ type copyRequest struct {
 	answered atomic.Bool
 }
 
-// run copies batches until the stream, which has been processed up to offset handled, must catch up with them. If a
-// batch fails, the pass ends, so that nobody waits for more batches. FINISH will request a new pass and report any
-// failure. An error from run ends the import.
+// run copies batches of keys. A copy may be ahead of the stream, which has been processed up to offset handled, so run
+// returns whenever the stream has to catch up first. If a batch fails, the pass ends, so that nobody waits for more
+// batches. FINISH will request a new pass and report any failure. An error from run ends the import.
 func (r *recopier) run(handled int64) error {
 	m := r.m
 	for {
@@ -72,7 +72,8 @@ func (r *recopier) endPass() error {
 	}
 	m.recopies.Store(false)
 	m.mu.Lock()
-	pauseFollows := m.state == importFinishes // reconnecting would lengthen the pause
+	// During FINISH, keep the connection, because reconnecting would lengthen the write pause.
+	pauseFollows := m.state == importFinishes
 	m.mu.Unlock()
 	if !pauseFollows {
 		r.close()

@@ -39,7 +39,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.askTargetStats() // if a server does not answer, all of its evictions count later
+	before, _ := m.askTargetStats() // a server that does not answer now is later charged with all of its evictions
 	m.rights, err = may, before.otherOrigins
 	if err == nil {
 		err = m.loadAll(m.watch(file, size))
@@ -95,7 +95,7 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 
 // checkNoEvictions returns an error if any server has evicted keys since before was taken.
 func (m *importing) checkNoEvictions(before targetStats) error {
-	now, _ := m.askTargetStats() // a server that does not answer failed after it received all keys
+	now, _ := m.askTargetStats() // ignore a server that does not answer, because it failed only after it had all keys
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
 	}

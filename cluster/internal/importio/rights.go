@@ -10,9 +10,9 @@ import (
 	"duva/cluster/importer"
 )
 
-// The lanes have all permissions. The user who starts an import or restore must be allowed to run RESTORE on all keys,
-// which covers any change to a key. This file checks the permissions for everything else: functions, indexes and
-// pub/sub messages.
+// The connections that write imported data (the lanes) have all permissions. The user who starts an import or restore
+// must be allowed to run RESTORE on all keys, which covers any change to a key. This file checks the permissions for
+// everything else: functions, indexes and pub/sub messages.
 
 // ErrRights reports a missing permission. It ends an import or restore before anything has changed.
 var ErrRights = errors.New("NOPERM the user lacks a right")

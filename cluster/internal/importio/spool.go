@@ -104,7 +104,7 @@ func (s *Spool) grow() error {
 	return err
 }
 
-// Read implements io.Reader. It blocks until there are bytes to read, and returns io.EOF after Close.
+// Read implements io.Reader. It blocks until there are bytes to read or wake is called, and returns io.EOF after Close.
 func (s *Spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

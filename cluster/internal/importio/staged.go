@@ -19,9 +19,9 @@ import (
 	"duva/resp"
 )
 
-// A large stream, or any large container with Skip, is built under a temporary name and renamed once it is complete.
-// This way no client can write between its pieces, and a failure leaves no partial value that the next restore would
-// skip.
+// A large value of type stream, or any large container in a restore with Skip, is built piece by piece under a
+// temporary name and renamed once it is complete. This way no client can write between its pieces, and a failure leaves
+// no partial value that the next restore would skip.
 
 // A single RESTORE is much faster than loading in pieces, but needs about three times the value's size in memory. So it
 // is used for values up to wholeBytes or the limit from RoomForRestore, and for larger ones only while the server has

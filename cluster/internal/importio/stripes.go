@@ -2,9 +2,10 @@ package importio
 
 import "bytes"
 
-// A connection has only one round in the log at a time, so a single lane would wait for an fsync and a round trip after
-// every laneBytes. The keys in a dump are independent, so each shard loads them over several lanes, called stripes,
-// whose rounds share log entries. An import's replication stream must stay in order, so it uses only the first stripe.
+// A lane is a pipelined connection to a shard's leader. A connection has only one batch of commands in the log at a
+// time, so a single lane would wait for an fsync and a round trip after every laneBytes. The keys in a dump are
+// independent, so each shard loads them over several lanes, called stripes, whose batches share log entries. An
+// import's replication stream must stay in order, so it uses only the first stripe.
 const (
 	maxStripes  = 24 // per shard
 	enoughLanes = 48 // across all shards, because shards on the same node share fsyncs

@@ -17,7 +17,7 @@ type counters map[string]int64
 // or flushed before an import or restore ends, which would then report success with keys missing. To detect that, the
 // statistics are collected before and after, and compared.
 type targetStats struct {
-	evictions, flushes counters // every replica of a shard counts its evictions
+	evictions, flushes counters // every replica of a shard counts the same evictions, so they must not be summed
 	keys               importer.Count
 	identity           string // see identityOf
 	otherOrigins       error  // set if a leader may send keys to an origin that this node does not know
