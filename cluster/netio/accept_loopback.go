@@ -37,7 +37,7 @@ func (s *Server) serveLoopback(l net.Listener, congested func() bool) {
 	s.accepting.Go(func() { s.accept(second, congested) })
 }
 
-// closeFor closes the loopback listeners that belong to listeners.
+// closeFor closes the loopback listener, if any, for each of the given wildcard listeners.
 func (all loopbacks) closeFor(listeners Listeners) {
 	for _, l := range listeners {
 		if second := all[l]; second != nil {

@@ -16,8 +16,8 @@ import (
 // joinLookupTime limits how long JoinWarnings delays a startup. After that, host names count as unresolved.
 const joinLookupTime = time.Second
 
-// JoinWarnings returns the probable mistakes in join and bind. member reports whether the data directory already
-// belongs to a cluster, whose nodes may no longer be the ones in join.
+// JoinWarnings returns the probable mistakes in join and bind. member says whether the data directory already belongs
+// to a cluster, whose nodes may no longer be the ones in join.
 func JoinWarnings(cfg *config.Config, member bool) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), joinLookupTime)
 	defer cancel()
@@ -53,7 +53,8 @@ func (c joinCheck) warnings(member bool) (all []string) {
 		all = append(all, fmt.Sprintf("join lists %s, but %d is this node's cluster port; list the client ports, "+
 			"such as %d", target, c.cfg.PeerPort(), c.cfg.AnnouncedPort()))
 	}
-	// A node that is added to two others lists only those. With a single replica, nobody expects a failover.
+	// Warn only if this node is one of the two, because a third node that joins two others lists just those. With a
+	// replication factor of 1, nobody expects a failover.
 	if len(targets) == 2 && c.cfg.ReplicationFactor > 1 && slices.ContainsFunc(targets, c.isSelf) {
 		all = append(all, config.TwoNodesWarning)
 	}

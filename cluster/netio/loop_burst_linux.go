@@ -23,8 +23,8 @@ type bursts struct {
 // immediately.
 const burstReply = 4 << 10
 
-// readAhead reads, in one burst, the input of the clients whose events will start with a read for a shared round.
-// events must have at most burst.Most elements.
+// readAhead reads, in one burst, the input of the ready clients that are idle and may join a shared round, in which
+// commands from many clients run together. events must have at most burst.Most elements.
 func (l *loop) readAhead(events []syscall.EpollEvent) {
 	b, n := &l.bursts, 0
 	for _, e := range events {

@@ -2,8 +2,8 @@ package netio
 
 import "syscall"
 
-// longTurnBytes limits how many bytes of long replies a loop writes to one client per turn. A client that needs more is
-// moved to a goroutine, so that it does not delay the others.
+// longTurnBytes limits how many bytes of long replies a loop writes to one client per turn (one pass over its ready
+// sockets). A client that needs more is moved to a goroutine, so that it does not delay the others.
 const longTurnBytes = 2 << 20
 
 // sendLong writes the output that made Emit pause, and subtracts its length from budget. It reports whether the loop

@@ -7,8 +7,8 @@ import (
 )
 
 // This file serves a loop's subscribers and blocked clients. Messages for them accumulate in their inboxes, so each
-// client needs only one write per turn. The replies to the commands that caused the messages are written after the
-// messages:
+// client needs only one write per turn (one pass of the event loop). The replies to the commands that caused the
+// messages are written after the messages:
 //
 //	run PUBLISH and RPUSH, hold their replies --> write the messages --> write the held replies
 

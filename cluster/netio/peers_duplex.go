@@ -70,8 +70,8 @@ func (in *incoming) takeOffer() {
 	})
 }
 
-// receiveBack delivers the frames that come back over an outgoing connection to the node, until the connection closes.
-// The sender is admitted and removed as if it had dialed this node.
+// receiveBack reads the frames that come back over an outgoing connection and delivers them to this node, until the
+// connection closes. The sender is admitted and removed as if it had dialed this node.
 func (p *Peers) receiveBack(conn net.Conn, input *peer.Input, from peer.Identity, first peer.Frame) error {
 	in := &incoming{peers: p, conn: conn, stream: conn, purpose: peer.Data, peer: from, since: time.Now(), back: true}
 	in.plain.Store(true)
@@ -88,7 +88,8 @@ func (p *Peers) receiveBack(conn net.Conn, input *peer.Input, from peer.Identity
 	if refusal != nil {
 		return refusal
 	}
-	// Keep has not seen this connection, so check it here.
+	// Peers.Keep closes connections from another cluster, and plain ones once TLS is required. It may have run before
+	// this connection was registered, so repeat those checks.
 	if peer.DoorOf(p.handler).Encrypted || p.handler.Self().Repl != from.Repl {
 		return net.ErrClosed
 	}

@@ -24,7 +24,8 @@ const (
 	// loads a dump.
 	replicaTimeout = time.Minute
 
-	// feedPause is the delay after each write that drains the feed, so that each system call carries many commands.
+	// feedPause is the delay after each write that drains the feed (the replication stream), so that each system call
+	// carries many commands.
 	feedPause = 2 * time.Millisecond
 
 	// busyPause replaces feedPause after a write of at least busyBytes, because a busy server can least afford to wake
@@ -54,7 +55,7 @@ type replicaLink struct {
 // sendFeed serves a replica until its link ends.
 func (c *conn) sendFeed(ask node.Sync) {
 	l := &replicaLink{conn: c, woken: make(chan struct{}, 1), acked: make(chan struct{}, 1)}
-	c.out.of = nil // the replica's input is no longer passed to the session
+	c.out.of = nil // disable read-ahead, because the replica's input is no longer passed to the session
 	c.client.OnWake(l.interrupt)
 	c.srv.replicas.Add(1)
 	defer c.srv.replicas.Add(-1)

@@ -11,8 +11,9 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// feedSpool buffers the feed on disk until a replica has loaded its dump and caught up. Otherwise the writes during a
-// long full sync would exceed client-output-buffer-limit, and the sync would restart forever.
+// feedSpool buffers the feed (the replication stream) on disk until a replica has loaded its dump and caught up.
+// Otherwise the writes during a long full sync would exceed client-output-buffer-limit, and the sync would restart
+// forever.
 //
 // It uses at most half of the available disk space. After that, new writes stay in the feed, where that limit applies.
 //

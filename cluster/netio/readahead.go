@@ -29,7 +29,8 @@ type readAhead struct {
 
 	timer  *time.Timer
 	source net.Conn // the client's connection
-	// busy is set if the driver holds the socket's read lock. The goroutine then reads from a duplicate descriptor.
+	// busy is set if the connection's driver, the goroutine that runs its commands, holds the socket's read lock. The
+	// read-ahead goroutine then reads from a duplicate descriptor.
 	busy    syscall.RawConn
 	copied  atomic.Pointer[os.File]
 	ending  atomic.Bool

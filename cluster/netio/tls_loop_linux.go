@@ -20,11 +20,11 @@ import (
 type tlsRecords struct {
 	socket atomic.Pointer[net.Conn] // closed while a loop serves the client; other goroutines may set deadlines
 
-	// These fields are owned by the client's driver.
+	// These fields are owned by whichever loop or goroutine is serving the client.
 	fd     int    // -1 while the client has its own goroutine
 	empty  bool   // the last read drained the socket
 	hungry bool   // readSealed has no plaintext yet, so read from the socket even if empty is set
-	unsent []byte // the rest of a partial write, which the client leaves its loop to send
+	unsent []byte // the rest of a partial write; a goroutine takes the client over from its loop to send it
 	cutter recordCutter
 
 	room  int             // largest read that crypto/tls has requested, which is its record buffer size
