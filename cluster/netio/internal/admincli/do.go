@@ -105,7 +105,7 @@ func authenticateIfAsked(conn *outbound.RedisConn, password string) error {
 	if err != nil || !needsPassword(reply) {
 		return err
 	}
-	_, err = conn.Do(time.Time{}, "AUTH", password) // if it is wrong, the command gets NOAUTH, unless it needs none
+	_, err = conn.Do(time.Time{}, "AUTH", password) // if this fails, a command that needs a password gets NOAUTH
 	return err
 }
 
