@@ -19,7 +19,7 @@ type Transfer struct {
 	FD    int
 	Bytes []byte
 
-	// The result.
+	// N and Errno hold the result.
 	N     int
 	Errno syscall.Errno
 }
