@@ -10,8 +10,8 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// audit is a session's state while it has commands to record in the audit log. Its size is limited by that of a round
-// or a transaction.
+// audit is a session's state while it has commands to record in the audit log. Its size is limited by the size of a
+// round (the commands that a session runs together) or a transaction.
 type audit struct {
 	next    *cache.Command    // the command that admit is processing, or nil
 	at      int               // index that the call for next will have in the round
@@ -19,8 +19,8 @@ type audit struct {
 	open    []openCall        // accepted commands that have no result yet, in order
 }
 
-// openCall is an accepted command that has no result yet. It outlives its round if the command is divided or is retried
-// on another leader. Its call is then the first one in each of those rounds.
+// openCall is an accepted command that has no result yet. It outlives its round if the command is divided into parts,
+// or is retried on another leader. Its call is then the first one in each of those rounds.
 type openCall struct {
 	auditlog.Record
 	at int

@@ -24,7 +24,8 @@ import (
 //	PUBSUB ...  -> the same command on each node     the sums, or all names
 //	ORIGIN ...  -> the same command on each leader   see eachLeader
 //
-// The parts of a multi-key command are independent, so they share a round (see wave).
+// The parts of a multi-key command are independent, so they share a round, the group of commands that a session runs
+// together (see wave).
 //
 // If a part fails, the command fails with that part's error. If another part may already have written, the error starts
 // with UNKNOWN.
@@ -55,7 +56,7 @@ type division struct {
 	errText string     // the error that ended the command, or ""
 	changed bool       // a part may have written
 	givenUp bool       // a part timed out waiting for a leader, so later parts do not wait
-	booked  bool       // the command is a sweep that is registered with SweepMemory
+	booked  bool       // the command is a sweep (see divide_sweep.go) that is registered with SweepMemory
 	ended   bool       // all parts are done, and the next round carries the reply
 }
 
@@ -330,7 +331,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 			d.scatterPlan = newScatterPlan(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && d.cmd.Has(trait.Barrier) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
-		d.add(reply) // this node lost leadership, so eachLeader starts another tour
+		d.add(reply) // this node lost leadership, so eachLeader starts over
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.errText = partError(reply.Text)
 	default:
@@ -355,8 +356,8 @@ func partlyDone(errText string) string {
 	return "UNKNOWN only a part of the command has taken effect, so send it again: " + errText
 }
 
-// part looks up a command in partRows. It returns nil if there is no match, the session may not run the command, or its
-// shard number is invalid.
+// part looks up args in partRows, the internal commands that address a shard by number. It returns nil if there is no
+// match, the session may not run the command, or its shard number is invalid.
 func (s *Session) part(args [][]byte) *cache.Command {
 	i := slices.IndexFunc(partRows, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
 	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {

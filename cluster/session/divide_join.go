@@ -11,8 +11,8 @@ import (
 	"duva/resp"
 )
 
-// This file holds the plans for the common divided commands. The plans for commands that take a slot are in
-// divide_slots.go.
+// This file holds the plans for the common divided (scatter-gather) commands; see divide.go. The plans for commands
+// that take a slot are in divide_slots.go.
 
 // newScatterPlan returns the plan for a command that runs in database db. chance is the random seed for RANDOMKEY.
 func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) scatterPlan {

@@ -9,8 +9,9 @@ import (
 	"duva/resp"
 )
 
-// CLUSTER FLUSHSLOT and CLUSTERSCAN refer to a slot instead of a key. The session treats each as a divided command with
-// one part, for that slot's shard, so they wait for a leader and are forwarded like any other part.
+// CLUSTER FLUSHSLOT and CLUSTERSCAN refer to a slot instead of a key. The session treats each as a divided
+// (scatter-gather) command whose only part goes to that slot's shard. That part waits for a leader and is forwarded
+// like any other.
 
 // routeFlushSlot routes CLUSTER FLUSHSLOT. Its results are the same as for route.
 func (s *Session) routeFlushSlot(to *Routes, args [][]byte) (text string, waits bool) {

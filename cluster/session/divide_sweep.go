@@ -15,8 +15,9 @@ import (
 
 const errSweepLevel = "TRYAGAIN a node has yet to learn the new level of the cluster: send the script again"
 
-// placeScript decides where a script without KEYS runs in a sharded cluster. It returns either a replacement command,
-// with an anchor that selects the shard, or a sweep. Both results are nil if the command runs unchanged.
+// placeScript decides where a script without KEYS runs in a sharded cluster. It returns either a sweep, or a
+// replacement command with an anchor, a key that is declared only to select the shard. Both results are nil if the
+// command runs unchanged.
 func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (anchored [][]byte, _ *script.SweepCall) {
 	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || s.division != nil {
 		return nil, nil
@@ -33,7 +34,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
 	switch {
 	case queuedBeforeSplit:
-		if plan.Scans && plan.Pattern == nil { // the engine cannot detect that a transaction prevents the sweep
+		// Report it here, because the script engine cannot tell that a transaction prevents the sweep.
+		if plan.Scans && plan.Pattern == nil {
 			s.noteHazard(splitcheck.Script, 0)
 		}
 		return nil, nil
@@ -56,8 +58,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	if cmd.Flags&cache.ReadOnly != 0 {
 		plan.Sweep = nil
 	}
-	// For a cluster client, each master runs a read-only script locally, without a sweep. The same goes for a client
-	// with tracking on, because a sweep's trial run cannot track keys.
+	// A read-only script does not become a sweep for a cluster client, which sends it to every master itself. Nor does
+	// it for a client with tracking on, because a sweep's dry run cannot track keys.
 	reads := p.Row(cmd, script.Shard).Flags&cache.Write == 0
 	plan.Scans = plan.Scans && to.Level >= level.SingleSweeps && p.Refuses(cmd, true) == "" &&
 		(!reads || s.sweepsAll() && s.tracking == 0)

@@ -7,8 +7,9 @@ import (
 	"duva/resp"
 )
 
-// SweepMemory shares a node's memory among the sweeps of its clients. Only a limited number of sweeps may be large at
-// once, and each of those holds a turn. It is safe for concurrent use.
+// SweepMemory shares a node's memory among its clients' sweeps (scripts that scan the cluster; see divide_sweep.go).
+// Only a limited number of sweeps may be large at once, and each of those holds a permit called a turn. It is safe for
+// concurrent use.
 type SweepMemory interface {
 	// Book records how many bytes a client's sweep is using. It returns room, the maximum for any sweep, and allowance,
 	// the maximum that this sweep may use without a turn. allowance is 0 if the sweep already holds a turn.
@@ -117,7 +118,8 @@ func (w *singleSweepPlan) advance() {
 	s.division.booked = true
 	room, allowance := s.shared.Sweeps.Book(s.id, w.sweep.Held())
 	if w.bounds != nil {
-		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room)) // replies to parts get a quarter of room
+		// The replies to the parts take a quarter of room, so this keeps them within the client's reply limit.
+		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room))
 	}
 	w.sweep.Allowance = allowance
 	w.sweep.Advance(room)

@@ -25,14 +25,14 @@ const errPartlyRun = "UNKNOWN the transaction may have taken effect in only some
 type keyTest func(l *cache.Layout, key []byte) bool
 
 // cachedKey reports whether key matches spread-keys, or would match without its hash tag. Braces in a cache key often
-// come from user input, as in cache:search:{x}. They put the key in the home shard, but it can still be part of a
-// batch.
+// come from user input, as in cache:search:{x}. They keep the key in the home shard, with the keys that are not spread,
+// but it may still be part of a divided transaction.
 func cachedKey(l *cache.Layout, key []byte) bool {
 	untagged, _, _ := bytes.Cut(key, []byte("{"))
 	return l.Spreads(untagged) || l.Spreads(key)
 }
 
-// divisibleKeys returns the test for which keys the leaders accept in a divided transaction.
+// divisibleKeys returns the test that a key must pass for the leaders to accept it in a divided transaction.
 func (sh *Shared) divisibleKeys() keyTest {
 	if to := sh.Routes(); to != nil && to.Level >= level.BracedBatches {
 		return cachedKey

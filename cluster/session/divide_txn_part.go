@@ -12,7 +12,7 @@ import (
 //	shardexec 2  3 SET a 1  3 EXPIRE a 60      the shard, then each command preceded by its word count
 //
 // The shard's leader turns the part into a batch, as it does for a pipelined transaction. Batches for different shards
-// share a Spread round and run concurrently.
+// share a Spread round (see order.go) and run concurrently.
 
 // The commands that carry parts. A read-only part can be retried after a connection failure.
 var (
@@ -85,7 +85,8 @@ func (r *Round) hasTxnPart(n int) bool {
 // split.
 func (s *Session) rerouteTxnPart(r *Round, n int, giveUp bool) (waits, forward bool) {
 	b, shard := &r.batches[n], r.targets[n]
-	// The origin has already responded to the new values, so the part must not run again. Any shard can complete it.
+	// The origin (the backing database) has already accepted or rejected the new values, so the part must not run
+	// again. Only its reply is left to write, which any shard can do.
 	if b.First.Answered() {
 		if r.routes != nil {
 			r.retarget(n, r.routes.Heirs(shard)[0])

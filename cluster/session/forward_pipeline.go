@@ -11,9 +11,10 @@ import (
 	"duva/resp"
 )
 
-// Forwarding preserves pipelining. Commands for shards on other nodes join a Spread round like local commands, with one
-// batch per shard. All commands for the same leader form a leg, which is sent over one connection in the client's
-// order. A round covers several shards only if pipeline-order allows it (see order.go), or if it is a wave.
+// Forwarding preserves pipelining. Commands for shards on other nodes join a Spread round like local commands. Such a
+// round is a group of commands with one batch per shard. All commands for the same leader form a leg, which is sent
+// over one connection in the client's order. A round covers several shards only if pipeline-order allows it (see
+// order.go), or if it holds concurrent parts of a divided command (see wave).
 //
 // A leg's replies are read in chunks, each only after the client has consumed the earlier ones. So a client that does
 // not read costs this node one chunk per leg, and the leader treats the connection like any other slow client.
@@ -136,8 +137,8 @@ func (r *Round) addLeg(shard int) *Leg {
 	return l.all[i]
 }
 
-// longLegs is the number of legs at which NewLeg stops adding legs for a long round, because each leg ties up a
-// connection.
+// longLegs is the number of legs at which NewLeg stops adding legs for a long round (see round_long.go), because each
+// leg ties up a connection.
 const longLegs = 8
 
 // NewLeg adds a leg for batch n after Reroute has asked to forward it, so that the batch stays pipelined. This applies
@@ -311,7 +312,7 @@ type chain struct {
 	broken   []int // shards for which a command was rejected
 	children []int // the leg's shards that the sender knows were created by splits
 
-	past    []byte // argument of the last pastWord, which is also sent outside chains
+	past    []byte // causal dependencies from the last pastWord, which is also sent outside chains
 	newPast bool   // see TakeNewPast
 }
 
@@ -368,7 +369,8 @@ func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte)
 	if cmd == s.shared.exec && s.multi != nil && len(s.multi.queue) > 0 {
 		cmd, args = s.multi.queue[0].cmd, s.multi.queue[0].args
 	}
-	// Such a command has no shard. Also, rejecting MULTI would let the commands after it run outside a transaction.
+	// A session command such as MULTI has no shard. Also, rejecting MULTI would let the commands after it run outside a
+	// transaction.
 	if cmd.Scope == cache.ScopeSession {
 		return text, waits
 	}

@@ -13,14 +13,15 @@ import (
 )
 
 // Pipelined transactions for a shard on another node use the same batches as local ones (see pipelined_txns.go). All
-// batches of the round form one leg, in which each transaction's header call is sent as MULTI:
+// batches of the round form one leg (the pipeline sent to that node), in which each transaction's header call is sent
+// as MULTI:
 //
 //	calls     header   INCR a    INCR b    EXEC
 //	request   MULTI    INCR a    INCR b    EXEC
 //	replies   +OK      +QUEUED   +QUEUED   *2 :1 :1
 //
-// The leader lets the transactions share a log entry. If it breaks the chain, the session readmits the rest of the
-// round.
+// The leader lets the transactions share a log entry. If it rejects a command because it no longer leads the shard (see
+// chain), the session routes the rest of the round again (see readmit.go).
 //
 // Such a round contains no scripts. The leader may also have to readmit the commands, and a script would then lose the
 // conditions that ForwardArgs added.
@@ -35,7 +36,7 @@ func (s *Session) chainsTxn(r *Round) bool {
 	return r.txns.on || !slices.ContainsFunc(r.calls, func(c call) bool { return c.by != own && runsScript(c.Cmd) })
 }
 
-// runsScript reports whether row, a call's command, runs a script.
+// runsScript reports whether row, the command definition of a call, runs a script.
 func runsScript(row *cache.Command) bool {
 	p, _ := script.Of(row)
 	return p != nil

@@ -8,15 +8,17 @@ import (
 	"duva/cluster/internal/command/trait"
 )
 
-// Other clients must see a pipeline's commands take effect in order. Rounds run sequentially, and so do the commands
-// within a batch, so only Spread rounds with several batches need care.
+// Other clients must see a pipeline's commands take effect in order. A session runs them in rounds, and a Spread round
+// has one batch for each target (a shard, or a shard actor on a standalone server). Rounds run sequentially, and so do
+// the commands within a batch, so only Spread rounds with several batches need care.
 //
 // In a cluster, there is no ordering across shards, so a round has a single batch unless the client is expected to be
-// aware of shards. The exceptions are reads (see parallel_read.go) and cache writes (see joinsSpreadWrites).
+// aware of shards. The exceptions are reads (see parallel_read.go) and writes to keys that match spread-keys (see
+// joinsSpreadWrites).
 //
-// On a standalone server, the driver makes all batches take effect at the same instant. But one batch may pause
-// partway, for long replies or a long command, after other batches have already run later commands. So a round with
-// several batches must meet one of two conditions:
+// On a standalone server, the caller that runs the round makes all batches take effect at the same instant. But one
+// batch may pause partway, for long replies or a long command, after other batches have already run later commands. So
+// a round with several batches must meet one of two conditions:
 //
 //	it only reads            the later commands can run again; see Round.Serialize
 //	all commands are brief   no batch needs to pause
@@ -180,9 +182,9 @@ func (r *Round) spreadsWith(target int) bool {
 // batches, then all of its commands are brief.
 func (r *Round) Repeatable() bool { return r.traits&acts == 0 }
 
-// Serialize converts the rest of a Spread round on a standalone server into a Hold round. Commands whose replies have
-// not been emitted run again, so the round must be Repeatable if any of them has already run. Call it before the round
-// starts, or after Resume.
+// Serialize converts the rest of a Spread round on a standalone server into a Hold round, which runs as one batch while
+// all of its shard actors are held. Commands whose replies have not been emitted run again, so the round must be
+// Repeatable if any of them has already run. Call it before the round starts, or after Resume.
 func (r *Round) Serialize() {
 	for n := range r.used() {
 		b := &r.batches[n]

@@ -14,15 +14,15 @@ import (
 // validates that no key has changed in the meantime. Without validation, a client could see a later write but miss an
 // earlier one. There are two waves:
 //
-// First, each shard returns a stamp and runs its reads. Then, once all shards have replied, each reports which of the
-// keys are unchanged since its stamp (see cache/shard_stamp.go).
+// First, each shard returns a stamp, which marks its current state, and runs its reads. Then, once all shards have
+// replied, each reports which of the keys are unchanged since its stamp (see cache/shard_stamp.go).
 //
 // The values of all unchanged keys coexisted at the instant between the waves, so the order in which they were read is
 // unobservable. The client gets the replies up to the first read that failed or may be stale. The remaining reads run
 // again.
 //
-// To find a sequence of reads, the session admits them to a round, and then readmits them instead of running that
-// round.
+// To find a sequence of reads, the session admits them to a round, and then takes them back out (see readmit.go)
+// instead of running that round.
 
 // Limits of a parallelRead.
 const (

@@ -7,10 +7,11 @@ import (
 	"duva/cache"
 )
 
-// The session admits a command based on the current routes, which can change before the command runs. For example, a
-// replicated cluster becomes sharded when its only shard splits. An MGET must then be divided, and a script is limited
-// to one shard. So the session removes the commands that have not run from their round, and admits them again in order.
-// It does the same for the remainder of a round of pipelined transactions, and for the reads of a parallelRead.
+// The session admits a command, that is, adds it to a round of commands that run together, based on the current routes.
+// Those can change before the command runs. For example, a replicated cluster becomes sharded when its only shard
+// splits. An MGET must then be divided, and a script is limited to one shard. So the session removes the commands that
+// have not run from their round, and admits them again in order. It does the same for the remainder of a round of
+// pipelined transactions, and for the reads of a parallelRead.
 
 // readmission holds the remainder of a round while it is admitted again.
 type readmission struct {

@@ -18,7 +18,7 @@ func (s *Session) readsReplica(to *Routes, cmd *cache.Command, args [][]byte) bo
 	if !s.shared.readsReplicas.Load() || !s.sharded(to) || to.Level < level.FollowerLeases {
 		return false
 	}
-	// Only the leader can watch keys, track keys, or issue the stamps for a parallelRead.
+	// Only the leader can watch keys, track keys, or validate the reads of a parallelRead.
 	needsLeader := s.multi != nil || s.watches != nil || s.tracking != 0 || s.Glancing()
 	restricted := s.monitor || s.pause.mode != NoPause || s.shared.gate.Load() != 0
 	reads := cmd.Flags&cache.ReadOnly != 0 && cmd.HasKeys() && !cmd.Blocks(args)

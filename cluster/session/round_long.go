@@ -7,11 +7,11 @@ import (
 	"duva/cache"
 )
 
-// In a cluster, every round waits for other nodes, so a pipeline should ideally fit in one round. A long round is one
-// that has more than maxCalls commands, or spans more than one read from the connection. It borrows the memory for
-// that, and stops growing when it cannot borrow more.
+// In a cluster, every round (a group of commands that run together) waits for other nodes, so a pipeline should ideally
+// fit in one round. A long round is one that has more than maxCalls commands, or spans more than one read from the
+// connection. It borrows the memory for that, and stops growing when it cannot borrow more.
 
-// Supplier is implemented by drivers that allow long rounds.
+// Supplier provides the memory and input for long rounds. It is implemented by the code that drives the session.
 type Supplier interface {
 	// Lend reports whether the round may use this many more bytes until it is reset.
 	Lend(bytes int) bool

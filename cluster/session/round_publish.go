@@ -11,8 +11,8 @@ import (
 )
 
 // When PUBLISH and SPUBLISH count the subscribers on all nodes, each has to wait for a round trip. To amortize that,
-// consecutive ones share a Node round. Messages bypass the log, so no other command can join them. They can only be
-// followed by an error, which ends the round.
+// consecutive ones share a Node round, a group of commands that run on the node, not on a shard. Messages bypass the
+// log, so no other command can join them. They can only be followed by an error, which ends the round.
 
 // Messages returns the number of PUBLISH and SPUBLISH commands at the start of a Node round, if they are allowed to
 // share it.
@@ -78,7 +78,7 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 	row.FirstKey, row.LastKey, row.KeyStep = 0, 0, 0 // a shard channel only selects the slot
 	row.Run = func(space *cache.Space, c *cache.Call) {
 		switch {
-		case space == nil: // another node published the message; see exec.countsHere
+		case space == nil: // another node ran the transaction, so only count local subscribers; see exec.countsHere
 			sent := cache.Event{Channel: string(c.Args[1]), Message: cache.PlainMessage}
 			if shard {
 				sent.Message = cache.ShardMessage
@@ -152,7 +152,7 @@ func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
 		r.exec.countsHere = s.shared.mode == sharded
 		return &rows.logged
 	}
-	r.need(0) // owner 0 holds the messages of keyless calls
+	r.need(0) // the first shard actor holds the messages of keyless calls
 	return &rows.plain
 }
 
@@ -218,8 +218,9 @@ func (s *Session) EarlySubscriptions(r *Round) (all []Subscription) {
 	return all
 }
 
-// pastWord tells the receiver which earlier messages a forwarded command causally depends on, as PAST messages. From
-// level.Messages on, it precedes forwarded commands that may publish. It has no reply.
+// pastWord is the internal command "PAST dependencies". It tells the receiver which earlier messages a forwarded
+// command causally depends on. From level.Messages on, it precedes forwarded commands that may publish. It has no
+// reply.
 const pastWord = "past"
 
 // AppendPast appends pastWord and its argument.

@@ -10,8 +10,8 @@ import (
 	"duva/resp"
 )
 
-// This file passes context from a session to a script, and collects the script's results, such as ACL denials,
-// afterwards.
+// This file passes context (script.Conditions, such as the user's permissions) from a session to a script, and collects
+// the script's results, such as ACL denials, afterwards.
 
 // hasConditions reports whether all nodes understand script.Conditions.
 func hasConditions(routes *Routes) bool {
@@ -29,7 +29,7 @@ type ScriptSettings struct {
 // SetScriptSettings applies settings to scripts that start afterwards. It may be called while sessions are running.
 func (sh *Shared) SetScriptSettings(settings ScriptSettings) { sh.scriptSettings.Store(&settings) }
 
-// loadsKeys reports whether row runs a script whose KEYS may have to be loaded from their origins.
+// loadsKeys reports whether the command row runs a script whose KEYS may have to be loaded from their origins.
 func (sh *Shared) loadsKeys(row *cache.Command) bool {
 	p, _ := script.Of(row)
 	return p != nil && sh.scriptSettings.Load().Origins != ""
@@ -172,7 +172,8 @@ func (r *Round) noteDenials(c *call) {
 	if in == nil || len(in.Denials) == 0 {
 		return
 	}
-	s := r.invocations[0].session // only shared rounds have several sessions, and they have no invocations
+	// Only rounds shared by several clients have several sessions, and they have no invocations.
+	s := r.invocations[0].session
 	s.noteScriptDenials(in.Denials, in.Conditions.User)
 }
 
@@ -279,7 +280,7 @@ func (r *Round) BriefingChannels() (q script.ChannelQuery) {
 }
 
 // Recall makes Briefing include the scripts that were meant to run on other nodes. Call it before running a batch
-// locally that left its leg because this node became the leader.
+// locally that was going to be forwarded until this node became the leader.
 func (r *Round) Recall() {
 	for _, in := range r.invocations[:r.invoked] {
 		in.briefing.remote = false

@@ -7,8 +7,8 @@ import (
 	"duva/cluster/internal/command/splitcheck"
 )
 
-// A round is built using the layout in its routes. A shard that has since split returns its batches unexecuted. Once
-// the routes include the child shards, Reroute passes the commands on to them:
+// A round (a group of commands that run together) is built using the layout in its routes. A shard that has since split
+// returns its batches unexecuted. Once the routes include the child shards, Reroute passes the commands on to them:
 //
 //	commands with keys    get one batch per child, in order
 //	a transaction         moves to the child with its slot, or is aborted if the client watches keys
@@ -128,7 +128,7 @@ func (s *Session) regroup(r *Round, n int) {
 		default:
 			by = r.addTarget(shard)
 		}
-		if ordered { // no legs, because each would tie up a connection until the round ends
+		if ordered { // no pipelined forwarding, because each leg would tie up a connection until the round ends
 			clear(byShard)
 		} else if !known {
 			r.legs.regrouped = append(r.legs.regrouped, by)
@@ -205,7 +205,7 @@ func (r *Round) flushHeirs(n int) {
 func (s *Session) moveExec(r *Round) {
 	e, b := &r.exec, &r.batches[0]
 	switch {
-	case b.First.Answered(): // the origin has already responded, so any shard can complete it
+	case b.First.Answered(): // the origin has already accepted or rejected the writes, so any shard can write the reply
 	case e.watched:
 		r.Touch()
 		return
