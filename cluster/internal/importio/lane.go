@@ -62,9 +62,9 @@ type laneJob struct {
 
 	standsFor []byte // if set, the reply is reported as this command's result; see putParts
 
-	wide   bool                             // see wideLane
-	result func(number int64, fault string) // if not nil, handles the reply under importing.mu
-	number int64                            // the integer in the reply
+	wide   bool                               // see wideLane
+	result func(number int64, errText string) // if not nil, handles the reply under importing.mu
+	number int64                              // the integer in the reply
 }
 
 // dialLeader connects to the leader of a shard.
