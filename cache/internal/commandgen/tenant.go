@@ -40,8 +40,8 @@ func (t *Tenant) Reset() Command {
 	return del
 }
 
-// Next returns the next batch. If full is true, the budget is used up, and the client must send the batch and then call
-// Reset.
+// Next returns the next batch. If full is true, the tenant's memory budget is used up, and the client must send the
+// batch and then call Reset.
 func (t *Tenant) Next(now cache.Millis) (batch []Command, full bool) {
 	t.g.now = now
 	inFlight := 0

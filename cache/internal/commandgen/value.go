@@ -140,8 +140,8 @@ func (g *Generator) degrees() string { return fmt.Sprintf("10.%04d", g.rand.IntN
 // element returns an element that a large container probably contains.
 func (g *Generator) element() string { return g.elementAt(g.number(g.size + g.size/4)) }
 
-// number returns an element number: the current one when generating a long list, and otherwise a random one from 0 to
-// limit.
+// number returns an element number. While a long argument list is being generated, it is the current number of
+// g.series. Otherwise it is random, from 0 to limit.
 func (g *Generator) number(limit int) int {
 	if g.series != nil {
 		return g.series.number
