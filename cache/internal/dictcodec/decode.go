@@ -21,8 +21,8 @@ const (
 	longLength   = 255
 )
 
-// field extracts the position or distance from a word that starts with the step's code. The offset cancels out the
-// code, so the decoder doesn't have to mask it off.
+// field extracts the position or distance from a word that starts with the step's code. It shifts out only the bits
+// that follow the field. Adding s.offset then cancels the code, which saves masking it off.
 func (s *step) field(word uint64) uint { return uint(uint16(word>>(-s.bits&63)) + s.offset) }
 
 // Decode decompresses src into the start of buffer, which must be exactly Slack bytes longer than the value. Any bytes

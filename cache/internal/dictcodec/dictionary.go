@@ -19,13 +19,15 @@ const (
 	longestMatch  = shortestMatch + 1<<longBits - 1
 	longestPhrase = mediumLength - 1
 
-	// Symbols are numbered in this order: literal bytes, the lengths for each source, and phrases.
+	// Symbols are numbered in this order: literal bytes, then one symbol for each source and length of a copy, then
+	// phrases.
 	byteSymbols   = 256
 	lengthSymbols = shortMatch - shortestMatch + 3
-	sources       = 4 // the text, and three ranges of distances
-	firstPhrase   = byteSymbols + sources*lengthSymbols
-	maxPhrases    = 1024
-	phraseBits    = 13 // log2 of the size of the phrase hash table
+	// A copy's source is either the text, or earlier bytes of the value in one of three ranges of distance.
+	sources     = 4
+	firstPhrase = byteSymbols + sources*lengthSymbols
+	maxPhrases  = 1024
+	phraseBits  = 13 // log2 of the size of the phrase hash table
 )
 
 // Dictionary is a trained compression dictionary. It is immutable once Train or Parse returns, and safe for concurrent
@@ -50,8 +52,8 @@ type symbol struct {
 	bits   uint8
 }
 
-// phrase packs a position in the text above an 8-bit length. If the length is 2, it holds the two bytes instead of a
-// position.
+// phrase is a frequent substring of the text that has its own symbol. It packs a position in the text above an 8-bit
+// length. If the length is 2, it holds the two bytes instead of a position.
 type phrase uint32
 
 func phraseOf(position, length int) phrase { return phrase(position<<8 | length) }

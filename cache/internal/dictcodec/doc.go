@@ -21,7 +21,7 @@
 //	phrase        | code |                                       a pair, or a part of the text that is often needed
 //	match         | code | position |                            4 to 32 bytes of the text
 //	repeat        | code | distance (8, 11 or 16) |              4 to 32 earlier bytes of the value
-//	longer copy   | code | position or distance | length - 4 (7 or 12) |    also a repeat that overlaps itself
+//	longer copy   | code | position or distance | length - 4 (7 or 12) |    over 32 bytes, or an overlapping repeat
 //
 // The code of a match or a repeat determines its length and the width of its fields.
 //
@@ -36,9 +36,9 @@
 //
 // Cached values have far more in common with each other (field names, class names and markup) than they have internal
 // repetition. With phrases, such a name costs only a few bits. Since all symbols are copies, the decoder needs only one
-// table, and always moves 32 bytes regardless of the length. Every copy is bounds-checked. On amd64 its inner loop is
-// in assembly. With AVX2 and BMI2, so is the encoder, which halves its time. The assembly kernels produce the same
-// bytes as the Go code, and a fuzz target compares them.
+// table, and its inner loop moves a fixed 32 bytes for any short symbol. Every copy is bounds-checked. On amd64 that
+// loop is in assembly. With AVX2 and BMI2, so is the encoder, which halves its time. The assembly kernels produce the
+// same bytes as the Go code, and a fuzz target compares them.
 //
 // compress/flate with a preset dictionary takes 25 times as long, because it prepares that dictionary for each value. A
 // format like LZ4, without a prefix code, leaves values nearly 50% larger.

@@ -31,7 +31,8 @@ func (e Edit) Size() int { return editHeader + len(e.Bytes) }
 // End returns the position just past the edit.
 func (e Edit) End() int { return e.At + len(e.Bytes) }
 
-// Apply applies the edit to part, which holds the value's bytes starting at position at.
+// Apply applies the edit to part, a range of the value's bytes. The argument at is the position where that range
+// starts.
 func (e Edit) Apply(part []byte, at int) {
 	if e.At < at+len(part) && e.End() > at {
 		copy(part[max(e.At-at, 0):], e.Bytes[max(at-e.At, 0):])
@@ -104,7 +105,8 @@ func (v *Value) Unchanged() int {
 	return n
 }
 
-// applyEdits applies all edits to part, which holds the value's original bytes starting at position at.
+// applyEdits applies all edits to part, a range of the value's original bytes. The argument at is the position where
+// that range starts.
 func (v *Value) applyEdits(part []byte, at int) {
 	clear(part[min(max(v.Length-at, 0), len(part)):])
 	for rest := v.Edits; len(rest) > 0; {
@@ -156,8 +158,8 @@ func (d WithEdits) Check(src []byte, rawLength int) (edited []byte, ok bool) {
 	return src[:b.Size()], ok && len(compressed) == len(v.Compressed)
 }
 
-// EncodeRest is like Encode, for a value whose first unchanged bytes are the same as in old. It reuses the symbols for
-// those bytes. The result is newly allocated.
+// EncodeRest is like Encode, but for a value that shares a prefix with old, whose symbols it reuses. The argument
+// unchanged is the length of that prefix. The result is newly allocated.
 func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, maxLen int) (compressed []byte, ok bool) {
 	// Re-encode the last few symbols, because a longer match may now start there.
 	d, kept := old.Dictionary, max(unchanged-shortMatch, 0)
@@ -167,12 +169,14 @@ func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, maxLen int
 		if next.at > kept {
 			break
 		}
-		e.recent[hash(load(value, c.at)<<32)>>(64-recentBits)] = uint16(c.at) // lets the rest find repeats here
+		// Record the position, so that the rest of the value can refer back to these bytes.
+		e.recent[hash(load(value, c.at)<<32)>>(64-recentBits)] = uint16(c.at)
 		c = next
 	}
 	w := bitWriter{bytes: int(c.bit / 8), held: c.bit % 8}
 	w.word = uint64(old.Compressed[w.bytes]&^(0xff>>w.held)) << 56
-	out := make([]byte, w.length()+2*(len(value)-c.at)+8) // see Continue
+	// No symbol takes more than 12 bits per input byte.
+	out := make([]byte, w.length()+2*(len(value)-c.at)+8)
 	copy(out, old.Compressed[:w.bytes])
 	compressed = out[:e.write(d, value, c.at, out, w).length()]
 	return compressed, len(compressed) <= maxLen && e.verify(d, compressed, value)

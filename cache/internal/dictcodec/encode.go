@@ -10,7 +10,7 @@ import (
 const (
 	recentBits = 12
 
-	// sliceBytes limits the input to one kernel call, because the runtime can't preempt assembly.
+	// sliceBytes limits the input to one writeSlice call, because the runtime can't preempt assembly.
 	sliceBytes = 64 << 10
 
 	// keptBytes limits the size of each buffer that an Encoder retains. Buffers for longer values are left to the
@@ -59,12 +59,13 @@ func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
 	} else {
 		buffer = reuse(&e.check, n)
 	}
-	// Passing the bytes after the compressed data lets copyShort handle the last symbols too.
+	// The decoder's fast path, copyShort, reads 8 bytes at a time. Including the slice's spare capacity lets it handle
+	// the last symbols too.
 	decoded, ok := d.decode(buffer, compressed[:cap(compressed)], len(compressed))
 	return ok && bytes.Equal(decoded, value)
 }
 
-// Job is an Encode call that runs in slices. Value must not change until the job is done.
+// Job is an Encode call that is split into steps, each run by Continue. Value must not change until the job is done.
 type Job struct {
 	Dictionary *Dictionary
 	Value      []byte
@@ -135,7 +136,8 @@ func (e *Encoder) write(d *Dictionary, value []byte, at int, out []byte, w bitWr
 	return w
 }
 
-// writePortable is the pure Go implementation of write for one slice.
+// writePortable is the pure Go implementation of writeSlice, which does the work of write for up to sliceBytes of
+// input.
 func (e *Encoder) writePortable(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
 	for m := e.find(d, value, at); at < len(value) && w.bytes+8 <= len(out); {
 		var t token
@@ -210,15 +212,17 @@ func (d *Dictionary) tokenOf(m match) token {
 	return token{first + lengthSymbols - 1, field<<longBits | more, width + longBits}
 }
 
-// match is a part of a value that can be copied from the text or from earlier in the value.
+// match is a part of a value that can be copied from the dictionary's text (its stored content) or from earlier in the
+// value.
 type match struct {
 	at, length int
-	from       int // a position in the text, or a negative distance
+	from       int // a position in the text, or the negated distance back in the value
 }
 
 func (m match) mayBePhrase() bool { return m.from >= 0 && m.length <= longestPhrase }
 
-// find returns the first match at or after start. If there is none, it returns an empty match at the end of the value.
+// find searches the value for the next match, beginning at start. If it finds none, it returns an empty match at the
+// end of the value.
 func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
 	// The stride grows while nothing matches, so that incompressible data is skipped quickly.
 	for at := start; at+8 <= len(value); at += 1 + (at-start)>>5 {
@@ -231,7 +235,8 @@ func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
 		distance := int(uint16(at) - *recent)
 		*recent = uint16(at)
 		if uint(distance-1) < uint(at) && uint32(load(value, at-distance)) == uint32(word) {
-			// A match in the text may be a phrase, which is cheaper, so a repeat must be clearly longer to win.
+			// A match in the text may have its own symbol (a phrase), which is cheaper. So a repeat of earlier bytes
+			// must be clearly longer to win.
 			if length := common(value[at:], value[at-distance:]); length > m.length+1 {
 				m.from, m.length = -distance, length
 			}
@@ -243,8 +248,9 @@ func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
 	return match{at: len(value)}
 }
 
-// longest looks for a longer match in the text than the one at from. A longer match must contain the 8 bytes that end
-// at the first mismatch.
+// longest returns the position and length of the longest match for rest that it can find in the text, starting with the
+// candidate at position from. A longer match must contain the 8 bytes of rest that end at the first mismatch, so it
+// looks those up in d.long.
 func (d *Dictionary) longest(rest []byte, from int) (_, length int) {
 	for length = common(rest, d.searched[from:]); length < len(rest); {
 		skip := max(length-7, 0)

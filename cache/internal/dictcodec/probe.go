@@ -4,8 +4,9 @@ import "math/bits"
 
 const probedBytes = 96
 
-// Promising samples a few bytes of a value, and reports whether it is worth trying to compress. Values that clients
-// have already compressed or encrypted are not. Nor are sparse bitmaps, because their commands access single bytes.
+// Promising samples a few bytes of a value, and reports whether it is worth trying to compress. It rejects values that
+// look random, such as those that clients have already compressed or encrypted. It also rejects large sparse bitmaps,
+// because bitmap commands access single bytes.
 func Promising(value []byte) bool {
 	if len(value) < probedBytes {
 		return true

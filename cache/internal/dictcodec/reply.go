@@ -18,7 +18,7 @@ func (d *Dictionary) Pack(value []byte) []byte {
 	return value
 }
 
-// Unpack implements resp.Codec. It relies on Encode having verified the packed bytes.
+// Unpack implements resp.Codec. The packed bytes must have been produced by Encode or validated by Check.
 func (d *Dictionary) Unpack(dst, packed []byte, length int) []byte {
 	dst = slices.Grow(dst, length+Slack)
 	end := len(dst) + length

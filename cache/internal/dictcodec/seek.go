@@ -8,10 +8,10 @@ import "slices"
 // Compressing independent blocks would be simpler, but would lose the repeats between blocks. With 4 KB blocks, long
 // web pages take a third more memory.
 
-// Index has one element for every IndexedBytes bytes of a compressed value. Each element locates the first symbol in
-// that range:
+// Index has one element for every IndexedBytes bytes of a compressed value. Each element locates the first symbol that
+// starts in that range. The field widths are in bits:
 //
-//	| position in the value (26) | bits before the symbol (6) |
+//	| position in the raw value (26) | bit offset of the symbol in the range (6) |
 type Index []uint32
 
 // IndexedBytes is the number of compressed bytes per Index element.
@@ -57,7 +57,8 @@ func (s *step) extent(word uint64) (length int, bits uint) {
 // comes sooner.
 func (d *Dictionary) skip(src []byte, c, to cursor) cursor {
 	for word := peek(src, c.bit); c.bit < to.bit; {
-		s := &d.steps[word>>(64-codeBits)] // see Check
+		// The rest of the previous word contains the next code, so this lookup need not wait for the load below.
+		s := &d.steps[word>>(64-codeBits)]
 		if c.bit>>3+8 <= uint(len(src)) {
 			word = wordAt(src, c.bit)
 		} else {
@@ -90,15 +91,15 @@ func (v *Value) AppendIndex(x Index, end int) Index {
 	}
 }
 
-// before returns the last indexed symbol that starts at or before position at.
+// before returns the last indexed symbol whose position in the raw value does not exceed the given one.
 func (x Index) before(at int) cursor {
 	i, _ := slices.BinarySearch(x, uint32(at+1)<<skewBits)
 	i--
 	return cursor{int(x[i] >> skewBits), uint(i)*indexBits + uint(x[i]&(1<<skewBits-1))}
 }
 
-// Seek fills to with the value's bytes starting at position at. It returns false if they depend on so many repeats that
-// Scan would be faster.
+// Seek fills dst with the value's bytes, starting at the given position. It returns false if Scan would be faster,
+// because dst is long or its bytes depend on many repeats.
 func (v *Value) Seek(to []byte, at int, x Index) (ok bool) {
 	if end := min(at+len(to), v.Length); at < end {
 		s := seeker{v, x, int(x.before(end-1).bit)/2 + 2*indexBits}
@@ -126,7 +127,7 @@ type seeker struct {
 	bits  int // remaining budget of bits to read, which also limits the recursion depth
 }
 
-// read fills to with the bytes starting at position start. It returns false if it runs out of budget.
+// read fills dst with the bytes starting at position start. It returns false if it runs out of budget.
 func (s *seeker) read(to []byte, start int) (ok bool) {
 	first := s.index.before(start)
 	c := s.Dictionary.seek(s.Compressed, first, start)

@@ -94,7 +94,8 @@ func (d *Dictionary) Check(src []byte, rawLength int) (compressed []byte, ok boo
 			bit += width
 			nearest = 1 // only a longer copy may overlap itself
 		}
-		// Select the margin with a mask, because a branch on the kind of symbol would be unpredictable.
+		// A margin is negative if the copy reads outside its source. Select the one for this kind of symbol with a
+		// mask, because a branch would be unpredictable.
 		isRepeat := int(int8(s.bits) >> 7)
 		repeatMargin, textMargin := (at-field)|(field-nearest), textEnd-field-length
 		if repeatMargin&isRepeat|textMargin&^isRepeat < 0 {

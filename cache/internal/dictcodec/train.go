@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// Train returns a dictionary for values like the samples. Its text is at most size bytes long, and the samples should
-// total 16 times that. Train calls pause, which may be nil, after about every 0.2 ms of work.
+// Train returns a dictionary for values like the samples. Its text (the content that matches copy from) is at most size
+// bytes long, plus about 2 KB for byte pairs and padding. The samples should total 16 times size. Train calls pause,
+// which may be nil, after about every 0.2 ms of work.
 func Train(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
 	forText, forCodes := divide(samples)
@@ -45,7 +46,7 @@ func (t *trainer) complete(pieces []byte, forCodes [][]byte) *Dictionary {
 type trainer struct {
 	Encoder
 	pause func()
-	work  int // bytes processed since the last pause
+	work  int // work since the last pause, roughly in bytes processed
 }
 
 const pauseWork = 24 << 10
@@ -76,7 +77,8 @@ func (g *grams) slot(at int) uint64 { return hash(load(g.all, at)) >> (64 - gram
 func (t *trainer) selectPieces(samples [][]byte, size int) (pieces []byte) {
 	g := t.countGrams(samples)
 	end := len(g.all) - 8
-	stretch := max(2*end/max(size/pieceBytes, 1), 2*pieceBytes) // two passes fill the text
+	// A stretch is sized so that two passes over the samples fill the text.
+	stretch := max(2*end/max(size/pieceBytes, 1), 2*pieceBytes)
 	for from := 0; len(pieces)+pieceBytes <= min(size, end); from = (from + stretch) % end {
 		at := g.bestPiece(from, min(from+stretch, end))
 		for i := at; i <= at+pieceBytes-8; i++ {
@@ -109,7 +111,8 @@ func (t *trainer) countGrams(samples [][]byte) *grams {
 // bestPiece returns the position of the piece in a stretch whose distinct grams have the highest total score.
 func (g *grams) bestPiece(from, to int) (at int) {
 	best, sum := -1, 0
-	for i := from; i < to+pieceBytes; i++ { // slide until the window is empty, which resets inside to zero
+	// Slide until the window is empty, which resets g.inWindow to zero.
+	for i := from; i < to+pieceBytes; i++ {
 		if leaving := i - pieceBytes; leaving >= from {
 			slot := g.slot(leaving)
 			if g.inside[slot]--; g.inside[slot] == 0 {
@@ -164,14 +167,14 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 	}
 }
 
-// codeLengths returns the code length for each symbol. A code occupies a share of the decoding table, which doubles for
-// each bit that the code loses. Every code starts with one entry, and the code with the most gain per entry is doubled
-// until no entry is free.
+// codeLengths returns the code length for each symbol. A code occupies a share of the decoding table, and shortening it
+// by one bit doubles that share. Every code starts with one table entry. The code with the most gain per entry is then
+// shortened, repeatedly, until no entry is free.
 func (t *trainer) codeLengths() (lengths []uint8) {
 	// Adding 1 spreads the table evenly over the symbols that no sample contains.
 	gain := func(s int) uint64 { return 8*uint64(t.counts[s]) + 1 }
-	// Each doubling halves a symbol's gain per entry, which keeps the gain's leading bits. So sorting once by those
-	// bits gives the order within every power of two.
+	// Shortening a code halves its gain per entry, which doesn't change the digits after the leading zeros. A single
+	// sort by those digits therefore gives the right order at every magnitude in the loop below.
 	digits := func(s int) uint64 { return gain(s) << bits.LeadingZeros64(gain(s)) }
 	order := make([]int, len(t.counts))
 	for s := range order {
@@ -180,7 +183,8 @@ func (t *trainer) codeLengths() (lengths []uint8) {
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(digits(b), digits(a)), a-b) })
 	lengths = slices.Repeat([]uint8{codeBits}, len(order))
 	free := 1<<codeBits - len(order)
-	for magnitude := 64; free > 0; magnitude-- { // the smallest share divides all others, so it always fits
+	// The loop ends because free is always a multiple of the smallest share, so that share can always double.
+	for magnitude := 64; free > 0; magnitude-- {
 		for _, s := range order {
 			if share := 1 << (codeBits - lengths[s]); bits.Len64(gain(s)) >= magnitude && share <= free {
 				free -= share
