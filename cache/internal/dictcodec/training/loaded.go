@@ -14,8 +14,8 @@ import (
 // measured in turns, in each of which clients write or delete as many bytes as the node holds.
 const adoptedRest = 4
 
-// Loading tells the current survey that more values may be loaded soon. arrived says whether any were loaded since the
-// last survey.
+// Loading tells the current survey that more values may be loaded soon. The argument arrived says whether any were
+// loaded since the last survey.
 func (t *Trainer) Loading(arrived bool) {
 	t.loading = true
 	t.arrived = t.arrived || arrived
@@ -29,7 +29,8 @@ func (p *Plan) Keeps(d *dictcodec.Dictionary) bool {
 // drains reports whether values should move off the loaded dictionary d, unless that would make them larger.
 func (p *Plan) drains(d *dictcodec.Dictionary) bool { return p != nil && slices.Contains(p.drained, d) }
 
-// choiceOf returns the dictionary that a value votes for, or nil.
+// choiceOf returns the dictionary that a value counts toward when its family chooses one, or nil. That is the planned
+// dictionary, unless the value has a loaded one and the plan's is missing or only provisional.
 func (t *Trainer) choiceOf(item Item) *dictcodec.Dictionary {
 	planned := t.plan.For(item.Form, item.Key)
 	provisional := t.arrived && planned.Loaded()
@@ -39,8 +40,8 @@ func (t *Trainer) choiceOf(item Item) *dictcodec.Dictionary {
 	return planned
 }
 
-// lastAttempt returns the last training attempt for family f, whose dictionary d may be nil. Training by the node that
-// wrote a snapshot counts as an attempt, unless most of the family's values were raw there.
+// lastAttempt returns the last training attempt for family f, whose dictionary d may be nil. If most of the family's
+// bytes use loaded dictionaries, the training on the node that wrote the snapshot counts as an attempt.
 func (t *Trainer) lastAttempt(f *family, d *dictcodec.Dictionary) attempt {
 	last := t.attempts[f.id]
 	isNew := t.arrived || last == attempt{}
@@ -64,8 +65,9 @@ func (f *family) hasRaw() bool {
 	return slices.ContainsFunc(f.picks, func(p pick) bool { return p.Dictionary == nil })
 }
 
-// drain marks the least used loaded dictionaries for draining in the new plan if there are too many. Retiring them
-// instead could cause evictions.
+// drain marks the least used loaded dictionaries for draining in the new plan if too many dictionaries are in use.
+// Values move off a drained dictionary only if they don't grow. Retiring it would move them regardless, which could
+// cause evictions.
 func (t *Trainer) drain(former *Plan) {
 	p := t.plan
 	for _, u := range t.used {

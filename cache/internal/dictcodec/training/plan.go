@@ -1,7 +1,7 @@
 // Package training decides which dictionaries a node keeps, and which one is used to compress each value.
 //
-// A [Trainer] works in rounds. Before each [Trainer.Step], the caller visits all owners of keys and supplies what the
-// current [Phase] needs:
+// A [Trainer] works in rounds. Before each [Trainer.Step], the caller visits all owners of keys (the shard actors) and
+// supplies what the current [Phase] needs:
 //
 //	Surveying    random keys with their sizes, and the dictionaries in use
 //	Collecting   one family's values, until there are enough for a dictionary; then the next family's
@@ -14,7 +14,7 @@
 //
 // The package is a core: it has no goroutines, clocks or I/O. A bad decision only costs memory or time.
 //
-// Samples are taken from the stored values rather than from writes, so writes record nothing and loaded keys need no
+// Samples are taken from the stored values rather than from writes, so writes collect none and loaded keys need no
 // separate code path. Samples are weighted by memory. After a deploy, values in a new format compress badly, so they
 // soon dominate the samples.
 package training

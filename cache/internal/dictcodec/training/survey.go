@@ -22,11 +22,11 @@ func (i Item) ratio() float64 { return float64(i.Stored) / float64(i.Raw) }
 
 type pick struct {
 	Item
-	count float64 // how many values this pick represents
+	count float64 // how many stored values this sampled value represents
 }
 
 const (
-	maxPicks = 8192 // per survey; further picks are dropped
+	maxPicks = 8192 // sampled values (picks) per survey; further ones are dropped
 
 	// A prefix gets its own family if it has at least ownFrom raw bytes and ownPicks picks, and is among the maxOwn
 	// largest.
@@ -35,18 +35,21 @@ const (
 	ownPicks  = 8
 	trainFrom = 128 << 10 // with fewer raw bytes, even the smallest dictionary doesn't pay off
 
-	poorRatio = 0.5 // above this, values probably have no suitable dictionary
+	poorRatio = 0.5 // a higher stored/raw ratio suggests that no dictionary suits the values
 )
 
 // The rest (delay) between two training attempts for an unchanging family is measured in turns. In one turn, clients
 // write or delete as many bytes as the node holds.
 const (
-	changedRest = 0.5 // after the values changed; each further rest is this much longer, up to mixedRest
+	// The first rest after the values have changed is changedRest. Each further rest is that much longer, up to
+	// mixedRest.
+	changedRest = 0.5
 	mixedRest   = 1.5
 	usualRest   = 8
 	restFactor  = 4 // growth of the rest once it has reached mixedRest
 	longestRest = 256
-	minTurns    = 1.0 / 32 // counted per survey, because some edits are not tracked
+	// Each survey counts as at least minTurns, because Activity.Changed misses some edits.
+	minTurns = 1.0 / 32
 )
 
 // Activity describes the memory and write activity of one owner, or of all owners.
@@ -106,7 +109,7 @@ func (f *family) add(p pick) {
 	f.raw, f.stored, f.worst = f.raw+float64(p.Raw)*p.count, f.stored+stored, f.worst+p.ratio()*stored
 }
 
-// families groups the picks into families. The result covers every class and form.
+// families groups the picks into families. The result covers every form for every class (prefix number) of the table.
 func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	single := make([]*family, prefixes.Len()*int(forms))
 	for i := range single {
@@ -134,8 +137,8 @@ func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	return all
 }
 
-// inherited returns the dictionary that most of the family votes for. It goes by the keys, because the prefixes may
-// differ from one survey to the next.
+// inherited returns the dictionary that choice returns for most of the family's bytes, or nil. It asks about each pick
+// rather than looking up the family's previous dictionary, because the prefixes may differ from one survey to the next.
 func (f *family) inherited(choice func(Item) *dictcodec.Dictionary) (best *dictcodec.Dictionary) {
 	votes := map[*dictcodec.Dictionary]float64{}
 	for _, p := range f.picks {
@@ -153,7 +156,7 @@ type attempt struct {
 	raw       float64 // the family's raw bytes at that time
 	ratio     float64 // roughly the family's best ratio since then
 	age, rest float64 // turns since the attempt, and the age at which the next one is due
-	smallGain float64 // bytes that a new dictionary must save
+	smallGain float64 // extra bytes that a new dictionary must save, unless the ratio is poor
 	fullGrown bool    // it used the largest text size, and no dictionary was rejected as too costly
 }
 
@@ -169,7 +172,7 @@ func (a attempt) next(f *family, node Activity) (_ attempt, due bool) {
 	case ratio > 1.5*a.ratio, ratio > 1.15*a.ratio && f.stored-a.ratio*f.raw > node.smallGain(): // values changed
 		return attempt{raw: f.raw, ratio: ratio, rest: changedRest}, true
 	case a.outgrownBy(f) && (ratio > poorRatio || f.stored/6 > node.smallGain()):
-		// A larger text rarely saves more than a sixth.
+		// A larger dictionary rarely saves more than a sixth, hence f.stored/6.
 		return attempt{raw: f.raw, ratio: ratio, rest: min(a.rest, usualRest), smallGain: node.smallGain()}, true
 	case a.age >= a.rest && a.rest < mixedRest: // the last samples may have mixed an old format with the new one
 		return attempt{raw: f.raw, ratio: ratio, rest: a.rest + changedRest}, true
@@ -189,8 +192,8 @@ func (a attempt) outgrownBy(f *family) bool {
 	return f.raw > 2*a.raw || f.raw > 1.25*a.raw && f.textBytes() > textFor(a.raw)
 }
 
-// recall adds picks from earlier surveys for any dictionary whose values this survey mostly missed. Values that
-// compress well use little memory, so they are easy to miss, but they would use much more without their dictionary.
+// recall adds picks from earlier surveys for any dictionary whose values this survey mostly missed. Picks are weighted
+// by memory, so values that compress well are easy to miss, but they would use much more without their dictionary.
 func (t *Trainer) recall() {
 	seen, examples := map[*dictcodec.Dictionary]float64{}, map[*dictcodec.Dictionary][]pick{}
 	for _, p := range t.picks {
@@ -226,7 +229,8 @@ func (t *Trainer) endSurvey() {
 	var usual [forms]*dictcodec.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
-		// The snapshot may have been taken before its node finished recompressing these values.
+		// The snapshot may have been taken before its node had compressed all of these values. A new revision starts a
+		// pass that compresses the rest.
 		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() {
 			plan.revision++
 		}

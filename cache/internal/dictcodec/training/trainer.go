@@ -25,8 +25,8 @@ const maxDictionaries = 32
 
 const (
 	minText = 8 << 10
-	// A dictionary's text, which is the content that it copies from, is at most 1/textPart of the raw bytes of its
-	// family of values, unless that would be less than minText.
+	// The target size of a dictionary's text, which is the content that it copies from, is at most 1/textPart of the
+	// raw bytes of its family of values, but at least minText.
 	textPart      = 48
 	samplesByText = 16       // bytes of samples per byte of text
 	longestSample = 32 << 10 // a longer value contributes its beginning and its end
@@ -34,9 +34,9 @@ const (
 	testedPart    = 8 // 1/8 of the samples are held out to evaluate the result
 )
 
-// The encoder stalls on memory when the tables of all dictionaries don't fit in the CPU cache. So a text is limited to
-// smallText bytes, unless a larger one saves at least largeGain of the stored bytes. This applies only with
-// Activity.AllKeys, because any other server would start rejecting writes sooner.
+// The encoder stalls on memory when the tables of all dictionaries don't fit in the CPU cache. So a text of smallText
+// bytes is preferred, unless a larger one saves at least largeGain of the stored bytes. This applies only with
+// Activity.AllKeys. Without it, worse compression would make the server reject writes sooner.
 const (
 	smallText = 16 << 10
 	largeGain = 0.04
@@ -50,7 +50,7 @@ type Trainer struct {
 	phase    Phase
 	plan     *Plan
 	attempts map[familyID]attempt
-	used     []usage // as of the last survey
+	used     []usage // as of the last survey, plus those trained since
 	counted  []usage // counted so far by the current survey
 	picks    []pick
 	examples map[*dictcodec.Dictionary][]pick // see recall
@@ -62,7 +62,7 @@ type Trainer struct {
 	due       []*family // samples are being collected for the first one
 	samples   [][]byte
 	collected int     // total length of samples
-	credit    float64 // see Wants
+	credit    float64 // accumulates fractions of a value, so that Wants can skip some
 	trainings int
 }
 
@@ -77,7 +77,7 @@ func (t *Trainer) Phase() Phase { return t.phase }
 // Plan returns the newest plan, which may be nil.
 func (t *Trainer) Plan() *Plan { return t.plan }
 
-// Trainings returns the number of sample collections that have ended.
+// Trainings returns the number of sample collections that have ended, plus the number of calls to Forget.
 func (t *Trainer) Trainings() int { return t.trainings }
 
 // Forget discards everything that the Trainer knows about the values, and ends the round. Dictionaries remain for as
@@ -104,7 +104,8 @@ func (t *Trainer) Bytes() (bytes int) {
 	return bytes
 }
 
-// retire updates the list of dictionaries in use, and makes the new plan retire those that cost more than they save.
+// retire updates the list of dictionaries in use. Of those that the new plan no longer assigns, it retires the ones
+// that save too little, and the least used trained ones if maxDictionaries has been reached.
 func (t *Trainer) retire(former *Plan) {
 	for _, u := range t.used {
 		if t.plan.Has(u.dictionary) {
@@ -214,7 +215,9 @@ func (t *Trainer) train(f *family, pause func()) {
 	}
 	a := t.attempts[f.id]
 	a.fullGrown = f.textBytes() == dictcodec.MaxText && after >= (1-minGain)*reached
-	if reached == before && a.rest == changedRest { // the survey was unlucky, or the new values just compress worse
+	// The values seemed to have changed, but training didn't help. Either the survey was unlucky or the new values just
+	// compress worse, so skip the quick retries.
+	if reached == before && a.rest == changedRest {
 		a.rest = mixedRest
 	}
 	t.attempts[f.id] = a
@@ -242,8 +245,9 @@ func (t *Trainer) offer(f *family, next *dictcodec.Dictionary, before, after flo
 	return true
 }
 
-// MaxCompressedLen returns the largest compressed length that is worth the cost of decoding, for a value of raw bytes.
-// A stricter limit would make a full server's keys outgrow maxmemory after an upgrade.
+// MaxCompressedLen returns the largest compressed length that is worth the cost of decoding, given a value's raw
+// length. Lowering it would leave more values raw, so a full server's keys might no longer fit in maxmemory after an
+// upgrade.
 func MaxCompressedLen(raw int) int { return raw - raw/8 }
 
 // ratioOf returns the total size of values when compressed with d, which may be nil, as a fraction of their raw size.
