@@ -22,7 +22,8 @@ const (
 	EditedString
 )
 
-// HasLeaves reports whether a value of this form can have several pieces and parts.
+// HasLeaves reports whether a value of this form is a large container, which has a piece for each leaf and may span
+// several RDB items.
 func (f Form) HasLeaves() bool { return f == List || f == LargeHash }
 
 // longestCompressed is the maximum raw length of a compressed piece. It limits how much memory decoding one can
@@ -55,7 +56,8 @@ func (p *Piece) Codec() Codec {
 	return p.Dictionary
 }
 
-// AppendBody appends the start of a body. The caller must append its pieces next.
+// AppendBody appends the start of a body. rank is the index of the body's first element in its container, or 0 for
+// other values. The caller must append the pieces next.
 func AppendBody(b []byte, form Form, rank int) []byte {
 	return binary.AppendUvarint(append(b, byte(form)), uint64(rank))
 }

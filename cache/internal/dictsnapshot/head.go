@@ -45,13 +45,13 @@ func (w *Writer) Head(dictionaries []*dictcodec.Dictionary) []byte {
 // Reader reads the heads from a sequence of files. Identical dictionaries in different files are deduplicated. The zero
 // value is ready to use.
 type Reader struct {
-	inFile []*dictcodec.Dictionary // nil for those in skipped items
+	inFile []*dictcodec.Dictionary // the current file's dictionaries; nil for those defined in skipped items
 	// gap is an upper bound on the number of dictionaries that skipped items may have defined.
 	gap   int
 	known map[[sha256.Size]byte]weak.Pointer[dictcodec.Dictionary] // weak, so that retired ones are freed
 }
 
-// Head parses a value's head. It appends the dictionary for each piece to the slice to, and also returns the body.
+// Head parses a value's head. It appends the dictionary for each piece to dst, and also returns the body.
 func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
 	in := input{rest: value}
 	if version := in.number(math.MaxInt); version != Version {
@@ -84,8 +84,8 @@ func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.
 // are lost too.
 const maxSkipped = 256
 
-// Skip records that an item's head was not read. A later reference to one of its dictionaries then looks like a first
-// use, and fails because no dictionary follows.
+// Skip records that an item's head was not read. Head then accepts a gap in the dictionary numbers, and fails for
+// values that need a dictionary that the skipped item defined.
 func (r *Reader) Skip() { r.gap = maxSkipped }
 
 // define adds the file's next dictionary.
