@@ -1,11 +1,10 @@
-// Package glob matches the patterns used by KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but without
+// Package glob matches the patterns used by KEYS, SCAN, PSUBSCRIBE and ACL rules as Redis does, but without
 // exponential worst cases. See [Pattern] for the syntax.
 package glob
 
 import "bytes"
 
-// Pattern is a compiled glob pattern, for KEYS, SCAN MATCH, CONFIG GET or COMMAND LIST. It matches exactly like Redis
-// 7.0:
+// Pattern is a compiled glob pattern. It has the syntax of Redis 7.0:
 //
 //	h*llo       * is any number of bytes
 //	h?llo       ? is any one byte

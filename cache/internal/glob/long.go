@@ -6,7 +6,7 @@ import "slices"
 // ms.
 const directWork = 64 << 10
 
-// matchLong gives the same result as match for a nonempty key. Its running time doesn't depend on the content: 2 ns per
+// matchLong gives the same result as match for a nonempty key. Whatever the content, it takes at most about 2 ns per
 // key byte for every 64 pattern elements (a byte, a ?, or a class), plus a little per pattern byte. With 30,000 bytes
 // each, it takes 30 ms.
 //

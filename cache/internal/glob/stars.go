@@ -4,5 +4,5 @@ import "strings"
 
 var quoter = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
 
-// FromStars converts an origin's pattern, in which only '*' is special, to a glob pattern that matches the same keys.
+// FromWildcards converts a pattern in which only '*' is special, such as an origin's key pattern, to glob syntax.
 func FromStars(pattern string) string { return quoter.Replace(pattern) }
