@@ -14,7 +14,8 @@ const tolerance = 0.01
 // lostError is the relative error in Counts.lost that sampling can explain.
 const lostError = 0.05
 
-// maxDoubt is the largest fraction of reads whose outcome may be uncertain at a size for which Know returns true.
+// maxDoubt is the largest fraction of reads whose outcome at a given size may be uncertain. Above it, CanEstimate
+// rejects that size.
 const maxDoubt = 0.05
 
 // Counts describes a cache's recent reads. Older reads have less weight, so the counts are not integers.
@@ -24,11 +25,11 @@ type Counts struct {
 	// Estimates for all keys, extrapolated from the sample:
 	byDistance histogram // reads, by the smallest LRU cache size that would have hit
 	never      float64   // reads that would miss at any size
-	first      histogram // reads in never that added a key, by the total size of all keys at the time
+	first      histogram // the part of c.never that added a key, by the total size of all keys at the time
 	lost       float64   // reads that missed an evicted key
-	repeated   float64   // reads in lost that came after another miss, before the key was stored again
+	repeated   float64   // the part of c.lost that followed another miss on the same key
 	cells      *cells    // nil unless the policy is LHD
-	handicap   float64   // see Fit
+	handicap   float64   // how far real LHD falls short of its model; see Fit
 
 	// The size of the sample:
 	sampled uint64
@@ -63,8 +64,8 @@ func (c *Counts) scale(factor float64) {
 	c.first.scale(factor)
 }
 
-// Add adds the counts for one part of a cache, which holds the fraction share of the evictable bytes. The cache uses
-// overhead bytes of memory per byte of keys.
+// Add adds the counts for one part of a cache. share is that part's fraction of the evictable bytes, and overhead is
+// the memory that the cache uses per byte of keys.
 func (c *Counts) Add(part *Counts, share, overhead float64) {
 	c.Hits, c.Misses, c.never = c.Hits+part.Hits, c.Misses+part.Misses, c.never+part.never
 	c.lost, c.repeated = c.lost+part.lost, c.repeated+part.repeated
@@ -79,9 +80,9 @@ func (c *Counts) Add(part *Counts, share, overhead float64) {
 	}
 }
 
-// Know reports whether enough keys have been seen to estimate the hit rate at the given size. The first read of a key
-// counts as a miss, but a cache that had been running for longer might have held that key in the part that was not
-// filled yet.
+// CanEstimate reports whether enough keys have been seen to estimate the hit rate at the given size. The first read of
+// a key counts as a miss. But if the keys seen until then would not have filled a cache of that size, it might have
+// held the key from before tracking began, so the outcome of that read is uncertain.
 func (c *Counts) Know(bytes float64) bool {
 	doubt := 0.0
 	for b := 0; b < distanceBuckets && middle(b) < bytes; b++ {
@@ -95,10 +96,10 @@ func (c *Counts) Enough() bool {
 	return c.sampled >= minReads && c.keys >= minKeys && c.Hits+c.Misses > 0
 }
 
-// correctNever adjusts the sample's misses to agree with the cache's actual misses. A few hot keys that are often
-// deleted or don't exist can cause most misses, and the sample has either too many of those keys or none. Misses on
-// evicted keys are spread over many cold keys, so their estimate is reliable, and no amount of memory would avoid the
-// remaining misses.
+// correctNever adjusts c.never so that the sample's misses agree with the cache's actual misses. A few hot keys that
+// are often deleted or don't exist can cause most misses, and the sample has either too many of those keys or none.
+// Misses on evicted keys (c.lost) are spread over many cold keys, so their estimate is reliable. All other actual
+// misses therefore belong in c.never.
 func (c *Counts) correctNever() {
 	c.never = max(0, c.Misses-c.lost*(1+lostError), min(c.never, c.Misses-c.lost*(1-lostError)))
 }
@@ -124,10 +125,12 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	return c.lhdMisses(bytes, c.handicap)
 }
 
-// unavoidable returns the part of the cache's miss ratio, misses, that no size within reach can avoid. In the sample,
-// more memory lowers the miss ratio from sample to floor. A policy that misses less than LRU is assumed to do so at
-// every size, so the floor is scaled down. The LHD model already includes its policy's gain, so its floor is used
-// unless that would leave almost no avoidable misses.
+// unavoidable estimates the miss ratio that the cache would still have at the largest size that the sample covers.
+// misses is the cache's actual miss ratio. sample and floor are the sample's miss ratios at the current size and at the
+// largest size.
+//
+// A policy that misses less than LRU is assumed to do so at every size, so the floor is scaled down. The LHD model
+// already includes its policy's gain, so its floor is used as is, unless that would leave almost no avoidable misses.
 func (c *Counts) unavoidable(misses, sample, floor float64) float64 {
 	if c.cells == nil {
 		return min(floor, misses*floor/sample)
@@ -135,8 +138,9 @@ func (c *Counts) unavoidable(misses, sample, floor float64) float64 {
 	return min(floor, misses*math.Sqrt(floor/sample))
 }
 
-// HitRate estimates the hit rate at size bytes, given that the counts were collected at size present. Either may be
-// infinite. The result is between 0 and 1, and never decreases as bytes grows. Enough must be true.
+// HitRate estimates the hit rate of a cache with the given number of bytes. The argument present is the size at which
+// the counts were collected. Either size may be infinite. The result is between 0 and 1, and never decreases as the
+// size grows. Enough must be true.
 func (c *Counts) HitRate(bytes, present float64) float64 {
 	misses, sample := c.Misses/(c.Hits+c.Misses), c.sampleMisses(present)
 	if bytes >= present {

@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// LHD keeps each class of keys up to the age at which its hits no longer justify its memory. This file counts reads and
-// bytes by class and age, as an unlimited cache would see them, and then makes the same choice for any given size.
+// The LHD (least hit density) eviction policy keeps each class of keys up to the age at which its hits no longer
+// justify its memory. A class is a combination of size and hit count. This file counts reads and bytes by class and
+// age, as an unlimited cache would see them, and then makes the same choice for any given size.
 
 const (
 	sizeClasses = 14 // one for less than 64 bytes, and one per doubling
@@ -20,8 +21,8 @@ const (
 	// memory.
 	ages = 24
 
-	// LHD keeps the youngest keys regardless of their hits. They use at least this fraction of the memory: the most
-	// recently written quarter, plus the keys that were read in the same period.
+	// LHD keeps the youngest keys regardless of their hits. minProtected is the smallest fraction of the memory that
+	// they use: the most recently written quarter, plus the keys that were read in the same period.
 	minProtected = 0.3
 
 	// LHD chooses from a small sample of keys, which often doesn't include the rare large key that should be evicted.
@@ -29,7 +30,7 @@ const (
 	// measured on caches with mixed sizes.
 	minLostGain = 0.1
 
-	// Counts.Fit raises both fractions by a handicap of up to maxHandicap.
+	// Counts.Fit raises minProtected and minLostGain by a handicap of up to maxHandicap.
 	maxHandicap = 0.6
 	fitSteps    = 5
 )
@@ -55,7 +56,7 @@ func (c cell) density() float64 { return c.reads / (c.bytes + 1) }
 // cells holds the reads in a window and the mean bytes during it, by class and age.
 type cells [classes][ages]cell
 
-// add adds the cells for one part of a cache, which uses overhead bytes of memory per byte of keys.
+// add adds the cells for one part of a cache. overhead is the memory that the cache uses per byte of keys.
 func (c *cells) add(part *cells, overhead float64) {
 	for class := range part {
 		for age, p := range &part[class] {
@@ -64,8 +65,8 @@ func (c *cells) add(part *cells, overhead float64) {
 	}
 }
 
-// missed returns the reads that would miss in a cache of size room, where the fraction protectedPart is reserved for
-// the youngest keys.
+// missed returns the reads that would miss in a cache of the given size. The fraction protectedPart of that size is
+// reserved for the youngest keys.
 func (c *cells) missed(room, protectedPart float64) (reads float64) {
 	var open [ages]float64 // the unprotected fraction of each age
 	protected := protectedPart * room
@@ -107,9 +108,10 @@ func (c *Counts) lhdMisses(bytes, handicap float64) float64 {
 	return perfect + (minLostGain+handicap)*(c.lruMisses(bytes)-perfect)
 }
 
-// Fit calibrates HitRate, given that the counts were collected at size present. Real LHD also protects small prefixes,
-// which the sample knows nothing about, and needs time to learn. Both make it behave more like LRU. So Fit raises the
-// handicap until the sample misses as often as the cache does. Enough must be true.
+// Fit calibrates HitRate. The argument present is the size at which the counts were collected. Enough must be true.
+//
+// Unlike the model, real LHD also protects keys whose prefix uses little memory, and needs time to learn. Both make it
+// behave more like LRU. So Fit raises the handicap until the sample misses as often as the cache does.
 func (c *Counts) Fit(present float64) {
 	c.correctNever()
 	low, high := 0.0, maxHandicap
@@ -128,13 +130,13 @@ type classRead struct{ class, idle uint8 }
 
 // densities collects the cells for a Tracker.
 type densities struct {
-	reads []classRead // since the last fold, which happens before the slice is full
+	reads []classRead // since the last Tracker.Fold, which is due before the slice fills up
 
-	// Tracker.Fold has no time to visit all cells, so instead of scaling old counts down, new ones are multiplied by
-	// unit.
+	// Tracker.Fold has no time to visit all cells. So instead of scaling the old counts in sums down, it increases
+	// unit, the weight of new counts.
 	sums    cells
 	unit    float64
-	surveys float64 // sum of the weights with which bytes were added
+	surveys float64 // total weight of the key size surveys in sums; cells divides by it to get the mean
 
 	unsurveyed uint64 // accesses since the keys' sizes were last added up (surveyed)
 	surveyedAt int64  // in Unix milliseconds

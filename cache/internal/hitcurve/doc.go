@@ -21,7 +21,7 @@
 // clients store them again after a miss. If they don't, a key is counted with its longest idle time since its last
 // write.
 //
-// LHD can miss less often than LRU with ten times the memory, so it has its own model; see density.go.
+// The LHD (least hit density) policy can beat an LRU cache ten times its size, so it has its own model; see density.go.
 //
 // [Counts] holds the result from one or more trackers, and [Counts.HitRate] evaluates it. The cache knows its true hit
 // rate at its current size, so the curve is adjusted to pass through that point. This corrects much of the sampling

@@ -8,7 +8,7 @@ import (
 const (
 	// firstThreshold makes a tracker start with one key in four. Tracking more would slow down reads in a small cache.
 	firstThreshold = 1 << 30
-	// A tracker forgets a key whose reuse distance exceeds reach times the cache's memory.
+	// A tracker may forget a key whose reuse distance is more than reach times the cache's memory limit.
 	reach = 8
 	// maxIdle is the idle time, counted in accesses to tracked keys, after which a key is forgotten whatever its
 	// distance. This happens before the tracker's clock wraps around.
@@ -16,7 +16,7 @@ const (
 	// minFoldMillis limits CPU time. A Fold is due after half as many accesses as the table has entries. If those take
 	// less time than this, the tracker follows fewer keys, down to an eighth of its capacity.
 	minFoldMillis = 125
-	// minWindow is the minimum number of accesses that Age keeps, per key that the table can hold.
+	// minWindow is the minimum length to which Age shrinks the window, in accesses per key that the table can hold.
 	minWindow = 32
 	// maxUnfilled clamps Tracker.unfilled in both directions, so that it adapts when clients change their behavior.
 	maxUnfilled = 256
@@ -37,16 +37,16 @@ type Tracker struct {
 
 	// The reads since the last fold:
 	idle  [idleBuckets]uint32 // reads of keys that more memory could have kept, by idle time
-	never uint32              // reads of other keys
-	lost  uint32              // reads in idle that missed
+	never uint32              // misses that no amount of memory would avoid
+	lost  uint32              // misses on evicted keys, which t.idle also counts
 
-	// unfilled counts, per class, the evicted keys that clients missed, minus twice those that they then stored again.
-	// If it is positive, most keys in the class are not refilled after a miss.
+	// unfilled counts, per class (size and hit count), the evicted keys that clients missed, minus twice those that
+	// they then stored again. If it is positive, most keys in the class are not refilled after a miss.
 	unfilled [classes]int16
 
 	policy Policy
 	totals Totals // as of the last fold
-	window uint64 // number of accesses that counts covers
+	window uint64 // number of accesses that t.counts covers
 	counts Counts
 
 	counted   int        // keys in the last census, minus those pruned since
@@ -313,7 +313,8 @@ func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
 	if t.densities != nil {
 		t.foldDensities(&ages, uses, now)
 	}
-	// Misses on keys that only replace deleted or expired ones don't grow the sample.
+	// A miss counts as the first read of a key only if the sample grew. The others only replaced deleted or expired
+	// keys.
 	first := min(int(t.never), c.all-t.counted)
 	t.counts.first[bucket(uint64(younger*weight))] += float64(first) * weight
 	t.counts.never += float64(t.never) * weight
@@ -325,7 +326,7 @@ func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
 }
 
 // beyondReach returns the idle time at which no size on the curve would still hold a key. LHD keeps small keys far
-// longer than LRU does, so under LHD the number of keys is considered too.
+// longer than LRU does, so under LHD the younger keys must also number reach times the cached keys.
 func (t *Tracker) beyondReach(c *census) uint32 {
 	bytes, keys := reach*float64(t.policy.Memory)/t.weight(), 0
 	if t.densities != nil {
@@ -340,7 +341,8 @@ func (t *Tracker) beyondReach(c *census) uint32 {
 	return maxIdle
 }
 
-// makeRoom adapts the threshold to the number of keys. It first forgets keys whose idle time is at least idle.
+// makeRoom lowers the threshold if the table is full or the tracker is busy, and then also forgets keys whose idle time
+// has reached the given limit. If too few keys are left, it restarts the sample.
 func (t *Tracker) makeRoom(idle uint32, now int64, busy bool) {
 	switch {
 	case t.keys >= t.capacity():
@@ -370,7 +372,7 @@ func (t *Tracker) prune(idle uint32, now int64) {
 	}
 }
 
-// Age halves the window of counted reads, unless that would make it too short for an estimate.
+// Age halves the window of counted reads, but not below the length that an estimate needs.
 func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, minWindow*uint64(t.capacity()))) }
 
 // Counts returns a copy of the counts as of the last Fold.
