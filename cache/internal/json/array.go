@@ -60,7 +60,7 @@ func (c *call) insert(event string, values [][]byte, position func(length int) i
 	})
 }
 
-// optionalIntegers parses the optional arguments starting at index at, and stores them in defaults.
+// optionalIntegers parses the optional integer arguments in c.Args[at:]. Each one that is given overwrites its default.
 func (c *call) optionalIntegers(at int, defaults ...*int) (err error) {
 	args := c.Args[min(at, len(c.Args)):]
 	if len(args) > len(defaults) {
@@ -142,8 +142,8 @@ var ArrIndex = command(func(c *call) error {
 	})
 })
 
-// indexOf returns the index of the first element in [start, stop) that equals wanted, or -1. A stop of 0 means the end
-// of the array.
+// indexOf returns the index of the first element in [start, stop) that equals wanted, or -1. Negative bounds count from
+// the end, start is clamped to the last element, and a stop of 0 means the end of the array.
 func (c *call) indexOf(array, wanted jsondoc.Value, start, stop int) int {
 	from, to := 0, len(array)
 	if start != 0 || stop != 0 {

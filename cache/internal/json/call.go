@@ -18,15 +18,17 @@ type call struct {
 	value    module.Value
 	doc      jsondoc.Value // nil if the key does not exist
 
-	input  []byte // argument values in compact form
+	input  []byte // argument values in compact form, or the formatted reply of JSON.GET
 	output []byte // the new document, or the text of the reply
 	staged []staged
 	batch  []byte // the new documents that staged refers to
 
-	slices   int  // number of time slices used so far
-	replied  int  // total size of the strings in the reply
-	grown    int  // bytes that JSON.MSET adds to documents beyond the size of its arguments
-	deferred bool // the command must return early, and will be rerun as a job, which can pause between slices
+	slices  int // number of time slices used so far
+	replied int // total size of the strings that c.bulk has added to the reply
+	grown   int // bytes that JSON.MSET adds to documents beyond the size of its arguments
+	// deferred means that the command must return early. It will be rerun as a job, which can pause between time
+	// slices.
+	deferred bool
 }
 
 func newCall() module.Workspace {
@@ -75,8 +77,8 @@ func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
 
 const (
 	effortPerWork = 8         // jsondoc effort per unit of work in module.Keyspace.Pause
-	inlineSlices  = 8         // a command that uses this many time slices becomes a job
-	largeBytes    = 256 << 10 // a command that reads a document of this size also becomes a job
+	inlineSlices  = 8         // after this many time slices, a command becomes a job if it can
+	largeBytes    = 256 << 10 // so does a command that opens a document of at least this size
 )
 
 func (c *call) pause() {
@@ -111,7 +113,7 @@ func errorText(err error) string {
 	return "ERR " + err.Error()
 }
 
-// pathError returns an error that begins with the path.
+// pathError returns an error message that quotes the path, followed by the problem.
 func (c *call) pathError(problem string) error {
 	const shown = 200
 	return replyError("ERR Path '" + string(c.pathText[:min(len(c.pathText), shown)]) + "' " + problem)
@@ -153,7 +155,7 @@ func parseInteger(arg []byte) (int, error) {
 	if err != nil {
 		return 0, replyError(module.ErrNotInteger)
 	}
-	return int(min(max(n, -jsondoc.MaxBytes), jsondoc.MaxBytes)), nil // no array has that many elements
+	return int(min(max(n, -jsondoc.MaxBytes), jsondoc.MaxBytes)), nil // clamped, since no array has that many elements
 }
 
 // open looks up the key with the given index, and sets c.value and c.doc.
@@ -201,7 +203,7 @@ func (c *call) applyChanges(event string) (err error) {
 	return err
 }
 
-// store replaces the document of the first key.
+// store replaces the document of the first key, unless the command is deferred or is denied the memory.
 func (c *call) store(doc jsondoc.Value, event string) {
 	if !c.deferred && c.Takes(min(len(doc), len(c.doc)), max(len(doc)-len(c.doc), 0)) {
 		c.value.Set(doc)

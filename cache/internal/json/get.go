@@ -109,7 +109,7 @@ func (c *call) repeats(path []byte, earlier [][]byte) bool {
 	return false
 }
 
-// selectPath appends the result of the path to output.
+// selectPath appends the result of c.path to c.output.
 func (c *call) selectPath(legacy bool) error {
 	matches, err := c.w.Find(&c.path, c.doc)
 	switch {
@@ -121,7 +121,7 @@ func (c *call) selectPath(legacy bool) error {
 	return c.appendMatches(matches, legacy)
 }
 
-// appendMatches appends an array of the matches to output, or only the first match for a legacy path.
+// appendMatches appends an array of the matches to c.output, or only the first match for a legacy path.
 func (c *call) appendMatches(matches []jsondoc.Match, legacy bool) error {
 	if legacy {
 		matches = matches[:1]

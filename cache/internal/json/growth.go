@@ -24,7 +24,7 @@ func Growth(m *module.Call) int {
 
 // MSetGrowth is Growth for JSON.MSET.
 func MSetGrowth(m *module.Call) (n int) {
-	const estimated = 16 // maximum number of triples to examine
+	const estimated = 16 // maximum number of multi-match paths to evaluate
 	for key, left := 0, estimated; key < (len(m.Args)-1)/3 && left > 0; key++ {
 		if path := m.Args[2+3*key]; mayMatchMany(path) {
 			n += copies(m, key, path, m.Args[3+3*key:4+3*key])
@@ -39,7 +39,8 @@ func mayMatchMany(path []byte) bool {
 	return len(path) > 1 && (bytes.ContainsAny(path, "*?,:") || bytes.Contains(path, []byte("..")))
 }
 
-// copies estimates the bytes needed to store values at every match of path except the first.
+// copiedBytes estimates the bytes needed to store values at every match of path except the first, minus the bytes that
+// they replace.
 func copies(m *module.Call, key int, path []byte, values [][]byte) int {
 	if !mayMatchMany(path) {
 		return 0

@@ -43,7 +43,7 @@ func describe(kind jsondoc.Kind, reply func(*call, jsondoc.Value)) func(*call) e
 	}
 }
 
-// These are JSON.STRLEN, which counts bytes of UTF-8, JSON.ARRLEN, JSON.OBJLEN and JSON.OBJKEYS.
+// These are JSON.STRLEN, JSON.ARRLEN, JSON.OBJLEN and JSON.OBJKEYS. JSON.STRLEN counts bytes of UTF-8.
 var (
 	StrLen  = command(describe(jsondoc.String, func(c *call, v jsondoc.Value) { c.Reply.Int(int64(len(c.w.Text(v)))) }))
 	ArrLen  = command(describe(jsondoc.Array, (*call).replyLen))

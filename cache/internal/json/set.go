@@ -37,7 +37,8 @@ var Set = command(func(c *call) error {
 // Merge is JSON.MERGE.
 var Merge = command(func(c *call) error { return c.write("json.merge", c.merge) })
 
-// write runs a command with key, path and value arguments. change returns the new document, or nil for a null reply.
+// write runs a command with key, path and value arguments. The callback change returns the new document, or nil for a
+// null reply.
 func (c *call) write(event string, change func(jsondoc.Value) (jsondoc.Value, error)) error {
 	if err := c.parsePath(c.Args[2]); err != nil {
 		return err
