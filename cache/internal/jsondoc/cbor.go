@@ -215,5 +215,6 @@ func (p packing) float(bits uint64) float64 {
 	case bits&0x7c00 == 0x7c00:
 		return math.NaN()
 	}
-	return math.Float64frombits(bits>>15<<63|bits&0x7fff<<42) * 0x1p1008 // adjusts the exponent bias
+	// Half precision: move the bits into a float64, and multiply to correct the exponent bias.
+	return math.Float64frombits(bits>>15<<63|bits&0x7fff<<42) * 0x1p1008
 }

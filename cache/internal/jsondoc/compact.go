@@ -43,7 +43,7 @@ type compactor struct {
 	in   []byte
 	at   int // read position in the input
 	run  int // in[run:at] has not been copied yet
-	paid int // the effort for in[:paid] has been counted
+	paid int // the work for in[:charged] has been passed to Workspace.Spend
 	out  []byte
 	base int // where the value starts in out
 	err  error
@@ -67,7 +67,7 @@ func (c *compactor) drop(n int) {
 // settleBytes is the amount of input read between calls to settle.
 const settleBytes = 4 << 10
 
-// proceed calls settle if it is due. Every loop must call it.
+// proceed calls settle if it is due. The loops over elements, members and string contents must call it.
 func (c *compactor) proceed() bool { return c.at-c.paid < settleBytes || c.settle() }
 
 // settle checks the size limit, copies the pending run, and charges the effort so far.

@@ -2,8 +2,8 @@
 // commands.
 //
 // A [Value] is JSON in compact form. A [Path] selects values in a document, and a [Match] is the location of one such
-// value. A [Workspace] does the work: it owns the buffers, so nothing is allocated once they have grown, and it limits
-// the effort.
+// value. A [Workspace] does the work: it owns the buffers, so it rarely allocates once they have grown, and it limits
+// the effort (a count of the work done).
 //
 //	var w jsondoc.Workspace
 //	var path jsondoc.Path
@@ -21,8 +21,8 @@
 //
 // There is no white space between tokens. Members keep the order in which they arrived, and each name occurs once in
 // its object. Numbers keep their digits. A string is valid UTF-8 and escapes only the quote, the backslash and control
-// characters, each in one way, so equal strings have equal bytes. Only [Workspace.Compact] checks text. All other
-// functions require the compact form.
+// characters, each in one way, so equal strings have equal bytes. [Workspace.Compact] validates JSON text. Functions
+// that take a Value assume the compact form.
 //
 // # Limits
 //

@@ -49,8 +49,8 @@ type rooted struct {
 	found bool
 }
 
-// keptRooted is the number of rooted results that a finder caches. Any others are reevaluated for every candidate of
-// their filter.
+// keptRooted is the number of results that followRoot caches. Any others are evaluated again for every value that their
+// filter tests.
 const keptRooted = 8
 
 // followRoot calls follow from the document's root. It caches the result, which is the same for all candidates of a
@@ -76,8 +76,8 @@ func (f *finder) followRoot(step ref) {
 	}
 }
 
-// anyPair reports whether any value of the left operand and any value of the right operand satisfy the comparison. A
-// comparison with something that does not exist is therefore false.
+// anyPair reports whether any value of the left operand and any value of the right operand satisfy the comparison, so
+// it returns false if either has no value. It treats != as ==, and the caller negates the result.
 func (f *finder) anyPair(comparison *node, current Match) (found bool) {
 	left := f.path.node(comparison.arg)
 	right := f.path.node(left.next)

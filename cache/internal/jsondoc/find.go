@@ -18,7 +18,7 @@ func (m Match) In(doc Value) Value { return doc[m.start:m.end] }
 // Begin must be called first. The error is ErrTooManyMatches or ErrTooMuchEffort.
 func (w *Workspace) Find(p *Path, doc Value) ([]Match, error) { return w.find(p, doc, 0) }
 
-// FindParents is like Find, but ignores the last step of p, which must have at least one.
+// FindParents is like Find, but ignores the last step of p. p must not be the root path.
 func (w *Workspace) FindParents(p *Path, doc Value) ([]Match, error) { return w.find(p, doc, p.last()) }
 
 func (w *Workspace) find(p *Path, doc Value, until ref) ([]Match, error) {
@@ -41,7 +41,7 @@ type finder struct {
 	path     *Path
 	doc      Value
 	until    ref  // stop before this step; 0 to follow the whole path
-	overflow bool // there are more than MaxMatches
+	overflow bool // there are more than MaxMatches matches, or Takes denied the memory for them
 
 	rooted [keptRooted]rooted // see followRoot
 	kept   int
@@ -75,7 +75,7 @@ func (f *finder) follow(r ref, m Match) {
 func (f *finder) emit(m Match) {
 	const (
 		part       = 1 << 10
-		matchBytes = 96 // includes a splice, and slack for slice growth
+		matchBytes = 96 // memory per match, including a splice and slack for slice growth
 	)
 	if n := len(f.matches); n == MaxMatches || n%part == part-1 && !f.needs(&f.taken.matches, n*matchBytes) {
 		f.overflow = true
@@ -92,7 +92,8 @@ func (m Match) child(c *Cursor) Match {
 	return Match{lead: m.start + int32(c.lead), start: m.start + int32(c.start), end: m.start + int32(c.end), depth: m.depth + 1}
 }
 
-// apply continues the path at step next, from each child of parent that selector selects.
+// apply continues the path from each child of parent that the selector selects. The argument next is the path's next
+// step.
 func (f *finder) apply(selector *node, next ref, parent Match) {
 	f.Spend(valueEffort)
 	switch isArray := f.doc[parent.start] == '['; {
