@@ -180,7 +180,7 @@ func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
 	for _, factor := range curveFactors {
 		bytes := size * factor
 		room := bytes - fixed
-		if factor != 1 && (room < minCurveRoom*bytes || !counts.Know(room)) {
+		if factor != 1 && (room < minCurveRoom*bytes || !counts.CanEstimate(room)) {
 			continue
 		}
 		if factor == 1 || factor > 1 && limit == 0 { // without a limit, all keys fit

@@ -88,7 +88,7 @@ func (s *Space) newCopies(missing func(Key)) *copies {
 func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	r := &Rehearsal{Seed: c.Seed, Absent: map[string]bool{}, copies: p}
 	for _, pattern := range origins {
-		r.Origins = append(r.Origins, glob.FromStars(pattern))
+		r.Origins = append(r.Origins, glob.FromWildcards(pattern))
 	}
 	trial := trialOf(c, now)
 	r.Supply(trial)

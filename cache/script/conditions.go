@@ -207,7 +207,7 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	}
 	for line := range records(string(name.origins)) {
 		pattern := string(line[0])
-		keys := cache.NewPattern([]byte(glob.FromStars(pattern)))
+		keys := cache.NewPattern([]byte(glob.FromWildcards(pattern)))
 		g.origins = append(g.origins, origin{pattern, keys, len(line) > 1, len(line) > 2})
 	}
 	if e.guards == nil || len(e.guards) == maxGuards {

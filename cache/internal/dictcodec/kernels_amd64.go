@@ -26,16 +26,16 @@ func copySSE2(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit ui
 func copyAVX2(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit uint)
 
 func (e *Encoder) writeSlice(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
-	if !avx2 || e.counts != nil || !mayReadBehind(value) {
+	if !avx2 || e.counts != nil || !mayReadPastEnd(value) {
 		return e.writePortable(d, value, at, out, w)
 	}
 	writeAVX2(d, &e.recent, value, at, out, &w)
 	return w
 }
 
-// mayReadBehind reports whether the Slack bytes after value are mapped, because they are within its capacity or in the
+// mayReadPastEnd reports whether the Slack bytes after value are mapped, because they are within its capacity or in the
 // same page as its last byte.
-func mayReadBehind(value []byte) bool {
+func mayReadPastEnd(value []byte) bool {
 	const page = 4096
 	last := uintptr(unsafe.Pointer(unsafe.SliceData(value))) + uintptr(len(value)) - 1
 	return cap(value)-len(value) >= Slack || last%page < page-Slack

@@ -100,24 +100,24 @@ func (x Index) before(at int) cursor {
 
 // Seek fills dst with the value's bytes, starting at the given position. It returns false if Scan would be faster,
 // because dst is long or its bytes depend on many repeats.
-func (v *Value) Seek(to []byte, at int, x Index) (ok bool) {
-	if end := min(at+len(to), v.Length); at < end {
+func (v *Value) Seek(dst []byte, at int, x Index) (ok bool) {
+	if end := min(at+len(dst), v.Length); at < end {
 		s := seeker{v, x, int(x.before(end-1).bit)/2 + 2*indexBits}
-		if (end-at)*minBitsPerByte > s.bits || !s.read(to[:end-at], at) {
+		if (end-at)*minBitsPerByte > s.bits || !s.read(dst[:end-at], at) {
 			return false
 		}
 	}
-	v.applyEdits(to, at)
+	v.applyEdits(dst, at)
 	return true
 }
 
 // Scan is the fallback for when Seek fails. It decodes all symbols up to the last byte that it needs. The buffer must
 // have room for v.Length + Slack bytes.
-func (v *Value) Scan(to []byte, at int, x Index, buffer []byte) {
-	d, last := v.Dictionary, min(at+len(to), v.Length)-1
+func (v *Value) Scan(dst []byte, at int, x Index, buffer []byte) {
+	d, last := v.Dictionary, min(at+len(dst), v.Length)-1
 	_, end := d.symbolAt(v.Compressed, d.seek(v.Compressed, x.before(last), last))
-	copy(to, d.Unpack(buffer[:0], v.Compressed, end.at)[at:])
-	v.applyEdits(to, at)
+	copy(dst, d.Unpack(buffer[:0], v.Compressed, end.at)[at:])
+	v.applyEdits(dst, at)
 }
 
 // seeker reads parts of a value, ignoring its edits.
@@ -128,23 +128,23 @@ type seeker struct {
 }
 
 // read fills dst with the bytes starting at position start. It returns false if it runs out of budget.
-func (s *seeker) read(to []byte, start int) (ok bool) {
+func (s *seeker) read(dst []byte, start int) (ok bool) {
 	first := s.index.before(start)
 	c := s.Dictionary.seek(s.Compressed, first, start)
 	s.bits -= int(c.bit-first.bit) + searchWork*codeBits
-	for done := 0; done < len(to); {
+	for done := 0; done < len(dst); {
 		s.bits -= codeBits
 		if s.bits < 0 {
 			return false
 		}
 		m, next := s.Dictionary.symbolAt(s.Compressed, c)
 		skipped := start + done - m.at
-		part := to[done:min(next.at-start, len(to))]
+		part := dst[done:min(next.at-start, len(dst))]
 		switch {
 		case m.from >= 0:
 			copy(part, s.Dictionary.text[m.from+skipped:])
 		case done+m.from >= 0:
-			repeat(to[done+m.from:done+len(part)], -m.from)
+			repeat(dst[done+m.from:done+len(part)], -m.from)
 		case !s.readRepeat(part, m, skipped):
 			return false
 		}
@@ -155,14 +155,14 @@ func (s *seeker) read(to []byte, start int) (ok bool) {
 
 // readRepeat reads part of a single repeat. If the repeat overlaps itself, its bytes recur with a period equal to its
 // distance.
-func (s *seeker) readRepeat(to []byte, m match, skipped int) (ok bool) {
+func (s *seeker) readRepeat(dst []byte, m match, skipped int) (ok bool) {
 	distance, source := -m.from, m.at+m.from
 	phase := skipped % distance
-	head, period := min(distance-phase, len(to)), min(distance, len(to))
-	if !s.read(to[:head], source+phase) || head < period && !s.read(to[head:period], source) {
+	head, period := min(distance-phase, len(dst)), min(distance, len(dst))
+	if !s.read(dst[:head], source+phase) || head < period && !s.read(dst[head:period], source) {
 		return false
 	}
-	repeat(to, period)
+	repeat(dst, period)
 	return true
 }
 

@@ -36,7 +36,7 @@ func Parse(b []byte) (*Dictionary, error) {
 	d := newDictionary(b[textAt:])
 	for i := range count {
 		p := phrase(binary.LittleEndian.Uint32(b[phrasesAt+4*i:]))
-		if !d.canHave(p) {
+		if !d.isValidPhrase(p) {
 			return nil, fmt.Errorf("phrase %d of a dictionary is not in its text", i)
 		}
 		d.phrases[p.slot()] = uint16(len(d.symbols))
@@ -59,7 +59,7 @@ func isCompleteCode(lengths []uint8) bool {
 	return free == 0
 }
 
-func (d *Dictionary) canHave(p phrase) bool {
+func (d *Dictionary) isValidPhrase(p phrase) bool {
 	if p.length() == 2 {
 		return p.position() < 1<<16
 	}

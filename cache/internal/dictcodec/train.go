@@ -37,7 +37,7 @@ func (t *trainer) complete(pieces []byte, forCodes [][]byte) *Dictionary {
 	t.counts = make([]int, len(d.symbols))
 	for _, sample := range forCodes {
 		t.encode(d, sample, 2*len(sample))
-		t.did(len(sample))
+		t.addWork(len(sample))
 	}
 	d.assignCodes(t.codeLengths())
 	return d
@@ -51,7 +51,7 @@ type trainer struct {
 
 const pauseWork = 24 << 10
 
-func (t *trainer) did(work int) {
+func (t *trainer) addWork(work int) {
 	if t.work += work; t.work >= pauseWork && t.pause != nil {
 		t.pause()
 		t.work = 0
@@ -65,9 +65,9 @@ const (
 
 // grams scores each 8-byte substring (gram) of the samples by the number of other samples that contain it.
 type grams struct {
-	all    []byte   // the concatenated samples, plus 8 bytes of padding
-	worth  []uint16 // each gram's score, by hash slot
-	inside []uint16 // each gram's occurrences in the piece being scored, by hash slot
+	all      []byte   // the concatenated samples, plus 8 bytes of padding
+	scores   []uint16 // each gram's score, by hash slot
+	inWindow []uint16 // each gram's occurrences in the piece being scored, by hash slot
 }
 
 func (g *grams) slot(at int) uint64 { return hash(load(g.all, at)) >> (64 - gramBits) }
@@ -82,29 +82,29 @@ func (t *trainer) selectPieces(samples [][]byte, size int) (pieces []byte) {
 	for from := 0; len(pieces)+pieceBytes <= min(size, end); from = (from + stretch) % end {
 		at := g.bestPiece(from, min(from+stretch, end))
 		for i := at; i <= at+pieceBytes-8; i++ {
-			g.worth[g.slot(i)] = 0
+			g.scores[g.slot(i)] = 0
 		}
 		pieces = append(pieces, g.all[at:at+pieceBytes]...)
-		t.did(stretch)
+		t.addWork(stretch)
 	}
 	return pieces
 }
 
 func (t *trainer) countGrams(samples [][]byte) *grams {
 	g := &grams{all: slices.Concat(append(slices.Clip(samples), make([]byte, 8))...)}
-	g.worth, g.inside = make([]uint16, 1<<gramBits), make([]uint16, 1<<gramBits)
-	lastIn, at := g.inside, 0 // the last sample that contained each gram, numbered from 1
+	g.scores, g.inWindow = make([]uint16, 1<<gramBits), make([]uint16, 1<<gramBits)
+	lastIn, at := g.inWindow, 0 // the last sample that contained each gram, numbered from 1
 	for i, sample := range samples {
 		for range sample {
 			if slot := g.slot(at); lastIn[slot] != uint16(i+1) {
-				g.worth[slot] += min(lastIn[slot], 1)
+				g.scores[slot] += min(lastIn[slot], 1)
 				lastIn[slot] = uint16(i + 1)
 			}
 			at++
 		}
-		t.did(len(sample))
+		t.addWork(len(sample))
 	}
-	clear(g.inside)
+	clear(g.inWindow)
 	return g
 }
 
@@ -115,16 +115,16 @@ func (g *grams) bestPiece(from, to int) (at int) {
 	for i := from; i < to+pieceBytes; i++ {
 		if leaving := i - pieceBytes; leaving >= from {
 			slot := g.slot(leaving)
-			if g.inside[slot]--; g.inside[slot] == 0 {
-				sum -= int(g.worth[slot])
+			if g.inWindow[slot]--; g.inWindow[slot] == 0 {
+				sum -= int(g.scores[slot])
 			}
 		}
 		if i >= to {
 			continue
 		}
 		slot := g.slot(i)
-		if g.inside[slot]++; g.inside[slot] == 1 {
-			sum += int(g.worth[slot])
+		if g.inWindow[slot]++; g.inWindow[slot] == 1 {
+			sum += int(g.scores[slot])
 		}
 		if sum > best {
 			best, at = sum, max(i+1-pieceBytes, 0)
@@ -153,11 +153,11 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 				gains[phraseOf(m.from, m.length)] += matchGain
 			}
 		}
-		t.did(2 * len(sample))
+		t.addWork(2 * len(sample))
 	}
 	maps.DeleteFunc(gains, func(_ phrase, gain int) bool { return gain < minGain })
 	byGain := func(a, b phrase) int {
-		t.did(8)
+		t.addWork(8)
 		return cmp.Or(gains[b]-gains[a], cmp.Compare(a, b))
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(gains), byGain) {
@@ -192,7 +192,7 @@ func (t *trainer) codeLengths() (lengths []uint8) {
 			}
 		}
 	}
-	t.did(pauseWork)
+	t.addWork(pauseWork)
 	return lengths
 }
 

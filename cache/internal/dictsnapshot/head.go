@@ -52,7 +52,7 @@ type Reader struct {
 }
 
 // Head parses a value's head. It appends the dictionary for each piece to dst, and also returns the body.
-func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
+func (r *Reader) Head(dst []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
 	in := input{rest: value}
 	if version := in.number(math.MaxInt); version != Version {
 		return nil, nil, fmt.Errorf("its format has version %d, and this release reads version %d", version, Version)
@@ -69,15 +69,15 @@ func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.
 			}
 		}
 		if number == 0 {
-			to = append(to, nil)
+			dst = append(dst, nil)
 		} else {
-			to = append(to, r.inFile[number-1])
+			dst = append(dst, r.inFile[number-1])
 		}
 	}
 	if in.failed {
 		return nil, nil, errLength
 	}
-	return to, in.rest, nil
+	return dst, in.rest, nil
 }
 
 // maxSkipped limits the number of consecutive dictionaries in skipped items. If there are more, the later dictionaries

@@ -5,4 +5,4 @@ import "strings"
 var quoter = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
 
 // FromWildcards converts a pattern in which only '*' is special, such as an origin's key pattern, to glob syntax.
-func FromStars(pattern string) string { return quoter.Replace(pattern) }
+func FromWildcards(pattern string) string { return quoter.Replace(pattern) }

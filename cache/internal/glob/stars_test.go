@@ -7,7 +7,7 @@ import (
 )
 
 func TestOnlyAStarStaysSpecial(t *testing.T) {
-	assert.Equal(t, `a\?b\[*]\\`, FromStars(`a?b[*]\`))
+	assert.Equal(t, `a\?b\[*]\\`, FromWildcards(`a?b[*]\`))
 }
 
 func TestCompiledPatternsAgreeWithTheClearMatcher(t *testing.T) {

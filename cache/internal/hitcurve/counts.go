@@ -83,7 +83,7 @@ func (c *Counts) Add(part *Counts, share, overhead float64) {
 // CanEstimate reports whether enough keys have been seen to estimate the hit rate at the given size. The first read of
 // a key counts as a miss. But if the keys seen until then would not have filled a cache of that size, it might have
 // held the key from before tracking began, so the outcome of that read is uncertain.
-func (c *Counts) Know(bytes float64) bool {
+func (c *Counts) CanEstimate(bytes float64) bool {
 	doubt := 0.0
 	for b := 0; b < distanceBuckets && middle(b) < bytes; b++ {
 		doubt += c.first[b] * (1 - middle(b)/bytes)

@@ -14,8 +14,8 @@
 // tracker sums its keys' sizes by idle time, and uses that to convert the recent reads' idle times to distances.
 //
 // A key that is new, expired or deleted misses at any size. A key that a volatile policy can't evict hits at any size,
-// and doesn't add to any distance. While new keys keep arriving, [Counts.Know] rejects sizes far beyond the total seen
-// so far.
+// and doesn't add to any distance. While new keys keep arriving, [Counts.CanEstimate] rejects sizes far beyond the
+// total seen so far.
 //
 // Reading an evicted key doesn't bring it back; only a write does. For each class of keys, the tracker learns whether
 // clients store them again after a miss. If they don't, a key is counted with its longest idle time since its last

@@ -27,8 +27,8 @@ func fromEnd(index, length int) int {
 	return index
 }
 
-// nearest resolves index and clamps it to the array's bounds. It returns 0 for an empty array.
-func nearest(index, length int) int { return max(0, min(fromEnd(index, length), length-1)) }
+// clampIndex resolves index and clamps it to the array's bounds. It returns 0 for an empty array.
+func clampIndex(index, length int) int { return max(0, min(fromEnd(index, length), length-1)) }
 
 // insert inserts values into each array at the path. position returns the insertion index for an array of the given
 // length.
@@ -47,7 +47,7 @@ func (c *call) insert(event string, values [][]byte, position func(length int) i
 		length := c.w.Len(v)
 		index := position(length)
 		switch {
-		case !m.Holds(depth):
+		case !m.CanHold(depth):
 			return jsondoc.ErrTooDeep
 		case index < 0 || index > length:
 			return replyError("ERR index out of bounds")
@@ -86,7 +86,7 @@ var ArrPop = command(func(c *call) error {
 			c.Reply.Null()
 			return nil
 		}
-		element := c.w.Child(c.doc, m, nearest(index, c.w.Len(v)))
+		element := c.w.Child(c.doc, m, clampIndex(index, c.w.Len(v)))
 		c.w.Remove(element)
 		c.bulk(element.In(c.doc))
 		return nil
@@ -101,7 +101,7 @@ var ArrTrim = command(func(c *call) error {
 	}
 	return c.update(c.Args[2], jsondoc.Array, "json.arrtrim", func(m jsondoc.Match, v jsondoc.Value) error {
 		length := c.w.Len(v)
-		from, to := nearest(start, length), nearest(stop, length)+1
+		from, to := clampIndex(start, length), clampIndex(stop, length)+1
 		if start >= length || from >= to || length == 0 {
 			from, to = length, length
 		}
@@ -148,7 +148,7 @@ func (c *call) indexOf(array, wanted jsondoc.Value, start, stop int) int {
 	from, to := 0, len(array)
 	if start != 0 || stop != 0 {
 		length := c.w.Len(array)
-		if from = nearest(start, length); stop != 0 {
+		if from = clampIndex(start, length); stop != 0 {
 			to = fromEnd(stop, length)
 		}
 	}

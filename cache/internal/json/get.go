@@ -82,7 +82,7 @@ func (c *call) selectPaths(paths [][]byte, legacy bool) error {
 	}
 	separator := byte('{')
 	for i, path := range paths {
-		if c.repeats(path, paths[:i]) {
+		if c.isDuplicate(path, paths[:i]) {
 			continue
 		}
 		if err := c.parsePath(path); err != nil {
@@ -98,9 +98,9 @@ func (c *call) selectPaths(paths [][]byte, legacy bool) error {
 	return nil
 }
 
-// repeats reports whether path is a duplicate of an earlier one. Once the effort limit is exceeded it returns false, so
-// that the command fails when it evaluates the path.
-func (c *call) repeats(path []byte, earlier [][]byte) bool {
+// isDuplicate reports whether path is a duplicate of an earlier one. Once the effort limit is exceeded it returns
+// false, so that the command fails when it evaluates the path.
+func (c *call) isDuplicate(path []byte, earlier [][]byte) bool {
 	for _, other := range earlier {
 		if c.w.Spend(2 + len(path)/16); bytes.Equal(path, other) {
 			return c.w.Err() == nil

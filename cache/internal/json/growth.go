@@ -9,8 +9,8 @@ import (
 
 // A growth estimate cannot pause, so it skips documents and paths that would take more than about a millisecond.
 const (
-	estimatedBytes  = 1 << 20
-	estimatedEffort = 2 << 20
+	maxEstimateBytes  = 1 << 20
+	maxEstimateEffort = 2 << 20
 )
 
 // Growth estimates how many bytes a command with key, path and value arguments adds beyond the size of those arguments.
@@ -19,7 +19,7 @@ func Growth(m *module.Call) int {
 	if len(m.Args) < 4 {
 		return 0
 	}
-	return copies(m, 0, m.Args[2], m.Args[3:])
+	return copiedBytes(m, 0, m.Args[2], m.Args[3:])
 }
 
 // MSetGrowth is Growth for JSON.MSET.
@@ -27,7 +27,7 @@ func MSetGrowth(m *module.Call) (n int) {
 	const estimated = 16 // maximum number of multi-match paths to evaluate
 	for key, left := 0, estimated; key < (len(m.Args)-1)/3 && left > 0; key++ {
 		if path := m.Args[2+3*key]; mayMatchMany(path) {
-			n += copies(m, key, path, m.Args[3+3*key:4+3*key])
+			n += copiedBytes(m, key, path, m.Args[3+3*key:4+3*key])
 			left--
 		}
 	}
@@ -41,12 +41,12 @@ func mayMatchMany(path []byte) bool {
 
 // copiedBytes estimates the bytes needed to store values at every match of path except the first, minus the bytes that
 // they replace.
-func copies(m *module.Call, key int, path []byte, values [][]byte) int {
+func copiedBytes(m *module.Call, key int, path []byte, values [][]byte) int {
 	if !mayMatchMany(path) {
 		return 0
 	}
 	v, ok := m.Find(key, Type)
-	if !ok || !v.Exists() || v.Len() > estimatedBytes {
+	if !ok || !v.Exists() || v.Len() > maxEstimateBytes {
 		return 0
 	}
 	c := begin(m)
@@ -54,7 +54,7 @@ func copies(m *module.Call, key int, path []byte, values [][]byte) int {
 	if c.parsePath(path) != nil {
 		return 0
 	}
-	c.w.Restrict(estimatedEffort)
+	c.w.Restrict(maxEstimateEffort)
 	matches, _ := c.w.Find(&c.path, v.Bytes())
 	var each, replaced int64
 	for _, value := range values {

@@ -95,7 +95,7 @@ func (c *call) set(v jsondoc.Value, when condition) (jsondoc.Value, error) {
 // checkDepth checks that replacing each match with a value of the given depth stays within the nesting limit.
 func checkDepth(matches []jsondoc.Match, depth int) error {
 	for _, m := range matches {
-		if !m.Holds(depth) {
+		if !m.CanHold(depth) {
 			return jsondoc.ErrTooDeep
 		}
 	}

@@ -72,8 +72,8 @@ func (d *cborDecoder) damaged(reason string) {
 	d.fail(fmt.Errorf("the CBOR of the JSON document is damaged before offset %d: %s", d.size-len(d.rest), reason))
 }
 
-// proceeds enforces MaxBytes, pauses if a pause is due, and reports whether decoding may continue.
-func (d *cborDecoder) proceeds() bool {
+// proceed enforces MaxBytes, pauses if a pause is due, and reports whether decoding may continue.
+func (d *cborDecoder) proceed() bool {
 	if len(d.text) > MaxBytes {
 		d.fail(ErrTooLarge)
 	}
@@ -152,7 +152,7 @@ func (d *cborDecoder) item(depth int) {
 
 func (d *cborDecoder) list(brackets string, n uint64, element func()) {
 	d.text = append(d.text, brackets[0])
-	for i := uint64(0); i < n && d.proceeds(); i++ {
+	for i := uint64(0); i < n && d.proceed(); i++ {
 		if i > 0 {
 			d.text = append(d.text, ',')
 		}
@@ -168,7 +168,7 @@ func (d *cborDecoder) string(text []byte) {
 		from := len(d.text)
 		quoted := AppendString(d.text, piece)
 		d.text = append(quoted[:from], quoted[from+1:len(quoted)-1]...)
-		if !d.proceeds() {
+		if !d.proceed() {
 			return
 		}
 	}

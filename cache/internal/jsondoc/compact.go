@@ -39,14 +39,14 @@ func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 // compactor is a recursive descent parser. Its methods return false and set err on failure. It copies the input in
 // runs, and ends a run wherever the compact form differs from the input.
 type compactor struct {
-	w    *Workspace
-	in   []byte
-	at   int // read position in the input
-	run  int // in[run:at] has not been copied yet
-	paid int // the work for in[:charged] has been passed to Workspace.Spend
-	out  []byte
-	base int // where the value starts in out
-	err  error
+	w       *Workspace
+	in      []byte
+	at      int // read position in the input
+	run     int // in[run:at] has not been copied yet
+	charged int // the work for in[:charged] has been passed to Workspace.Spend
+	out     []byte
+	base    int // where the value starts in out
+	err     error
 }
 
 // offset returns the position that the next input byte will have in the output value.
@@ -68,7 +68,7 @@ func (c *compactor) drop(n int) {
 const settleBytes = 4 << 10
 
 // proceed calls settle if it is due. The loops over elements, members and string contents must call it.
-func (c *compactor) proceed() bool { return c.at-c.paid < settleBytes || c.settle() }
+func (c *compactor) proceed() bool { return c.at-c.charged < settleBytes || c.settle() }
 
 // settle checks the size limit, copies the pending run, and charges the effort so far.
 func (c *compactor) settle() bool {
@@ -77,8 +77,8 @@ func (c *compactor) settle() bool {
 		return false
 	}
 	c.flush()
-	c.w.Spend(3 * (c.at - c.paid))
-	c.paid = c.at
+	c.w.Spend(3 * (c.at - c.charged))
+	c.charged = c.at
 	return true
 }
 
@@ -110,10 +110,10 @@ func (c *compactor) peek() byte {
 	if c.at < len(c.in) && c.in[c.at] > ' ' {
 		return c.in[c.at]
 	}
-	return c.peekBehindSpace()
+	return c.peekAfterSpace()
 }
 
-func (c *compactor) peekBehindSpace() byte {
+func (c *compactor) peekAfterSpace() byte {
 	for c.flush(); c.at < len(c.in); c.run = c.at {
 		if b := c.in[c.at]; !isSpace(b) {
 			return b

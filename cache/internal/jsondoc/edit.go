@@ -93,8 +93,8 @@ func (w *Workspace) Depth(v Value) (deepest int) {
 	return deepest
 }
 
-// Holds reports whether m can be replaced by a value of the given depth without exceeding MaxDepth.
-func (m Match) Holds(depth int) bool { return int(m.depth)+depth <= MaxDepth }
+// CanHold reports whether m can be replaced by a value of the given depth without exceeding MaxDepth.
+func (m Match) CanHold(depth int) bool { return int(m.depth)+depth <= MaxDepth }
 
 // Changes returns how many of the recorded changes will take effect. Duplicate changes count once, and a change inside
 // a value that is replaced or removed has no effect.

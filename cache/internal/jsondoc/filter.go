@@ -49,9 +49,9 @@ type rooted struct {
 	found bool
 }
 
-// keptRooted is the number of results that followRoot caches. Any others are evaluated again for every value that their
+// maxRooted is the number of results that followRoot caches. Any others are evaluated again for every value that their
 // filter tests.
-const keptRooted = 8
+const maxRooted = 8
 
 // followRoot calls follow from the document's root. It caches the result, which is the same for all candidates of a
 // filter and may require scanning the whole document.
@@ -66,7 +66,7 @@ func (f *finder) followRoot(step ref) {
 	}
 	base := len(f.matches)
 	f.follow(step, f.root())
-	if found := f.matches[base:]; len(found) <= 1 && f.kept < keptRooted {
+	if found := f.matches[base:]; len(found) <= 1 && f.kept < maxRooted {
 		r := rooted{step: step, found: len(found) == 1}
 		if r.found {
 			r.match = found[0]

@@ -43,7 +43,7 @@ type finder struct {
 	until    ref  // stop before this step; 0 to follow the whole path
 	overflow bool // there are more than MaxMatches matches, or Takes denied the memory for them
 
-	rooted [keptRooted]rooted // see followRoot
+	rooted [maxRooted]rooted // see followRoot
 	kept   int
 }
 

@@ -95,7 +95,7 @@ type family struct {
 	picks   []pick
 
 	raw, stored float64 // bytes
-	worst       float64 // sum of the values' ratios, weighted by stored bytes
+	ratioSum    float64 // sum of the values' ratios, weighted by stored bytes
 }
 
 type familyID struct {
@@ -106,7 +106,7 @@ type familyID struct {
 func (f *family) add(p pick) {
 	stored := float64(p.Stored) * p.count
 	f.picks = append(f.picks, p)
-	f.raw, f.stored, f.worst = f.raw+float64(p.Raw)*p.count, f.stored+stored, f.worst+p.ratio()*stored
+	f.raw, f.stored, f.ratioSum = f.raw+float64(p.Raw)*p.count, f.stored+stored, f.ratioSum+p.ratio()*stored
 }
 
 // families groups the picks into families. The result covers every form for every class (prefix number) of the table.

@@ -152,7 +152,7 @@ func (t *Trainer) Wants(item Item) bool {
 	if item.Form != f.id.form || !slices.Contains(f.classes, t.plan.prefixes.Find(item.Key)) {
 		return false
 	}
-	if t.credit += min(1.5*item.ratio()*f.stored/f.worst, 1); t.credit < 1 {
+	if t.credit += min(1.5*item.ratio()*f.stored/f.ratioSum, 1); t.credit < 1 {
 		return false
 	}
 	t.credit--
