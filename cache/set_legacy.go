@@ -5,9 +5,9 @@ import (
 	"duva/cache/types"
 )
 
-// A small set may be bare, which means that it doesn't store its members' hashes (keys). Scripts in level 3 log entries
-// must see the memory usage of a set with keys, even though loading a snapshot makes the set bare. See
-// types.Set.AddKeys.
+// A small set may be bare, which means that it doesn't store its members' hashes (its keys). Loading a snapshot can
+// make a set bare, but scripts in log entries of feature level 3 must still see the memory usage of a set with keys.
+// See types.Set.AddKeys.
 
 // addKeysForLegacy converts the bare sets used by a level 3 write into sets with keys. It stores them immediately,
 // because their blocks would be lost if the command changed nothing.
@@ -25,7 +25,8 @@ func (s *Space) addKeysForLegacy(c *Call) {
 	}
 }
 
-// prepareSet prepares an open set for a call to add members, and returns it.
+// prepareSet returns the open set to which a call adds members. It allows the set to be bare, unless the call is from a
+// level 3 log entry.
 func prepareSet(c *Call, v *types.Container) *types.Set {
 	m := v.AsSet()
 	if !c.Below(legacyLevel + 1) {
@@ -54,7 +55,8 @@ func (it item) formerSetMemory() int {
 	st := it.d.st
 	n := it.recordMemory() - st.slabs.Size(it.s.ref) + slab.CellFor(record) + v.Bytes()
 	v.Clear()
-	st.containers.Store.Free(callBlocks) // Space.settle runs only after writes
+	// Free the copy's blocks here, because Space.settle runs only after writes.
+	st.containers.Store.Free(callBlocks)
 	st.settleCells()
 	return n
 }

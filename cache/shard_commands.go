@@ -1,12 +1,12 @@
 package cache
 
-// Parts holds the internal commands that a node uses to run a keyspace-wide command on one shard of a cluster. The
-// first argument is the shard number. Clients cannot issue them. ClearShard is one of them.
+// Parts holds the internal commands that a node runs on one shard of a cluster, mostly as parts of a keyspace-wide
+// command. The first argument is the shard number. Clients cannot issue them. Besides ClearShard, they are:
 //
 //	shardsize shard                        DBSIZE
 //	shardrandomkey shard                   RANDOMKEY
 //	shardscan shard cursor [options]       SCAN; the cursor is cluster-wide: see ShardOfCursor
-//	slotscan shard slot cursor [options]   the same for the keys of one slot
+//	slotscan shard slot cursor [options]   like shardscan, for the keys of one slot
 //	shardstamp shard, shardsame shard ...  see shard_stamp.go
 var Parts = []*Command{
 	&ClearShard,
@@ -20,8 +20,8 @@ var Parts = []*Command{
 
 const errAbsent = "TRYAGAIN the shard is splitting: repeat the command"
 
-// inNamed wraps run so that it runs in a view of the shard in the call's first argument. The caller must have validated
-// the number.
+// inNamed wraps a command's function so that it sees only the shard whose number is the call's first argument. The
+// caller must have validated that number.
 func inNamed(run func(*Space, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])

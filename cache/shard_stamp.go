@@ -25,7 +25,8 @@ func (h *history) add(k *Key) {
 	h.count++
 }
 
-// since returns the sorted hashes of the keys that have changed since a stamp. h may be nil.
+// since returns the sorted hashes of the keys that have changed since a stamp. known is false if h is nil or doesn't
+// cover the stamp.
 func (h *history) since(id, count uint64) (hashes []uint64, known bool) {
 	if h == nil || id != h.id || h.count-count > uint64(len(h.hashes)) {
 		return nil, false
@@ -37,7 +38,8 @@ func (h *history) since(id, count uint64) (hashes []uint64, known bool) {
 	return hashes, true
 }
 
-// inPresent wraps run so that it gets the store of the call's shard. The call fails if the shard has split.
+// inPresent wraps a command's function so that it gets the store of the call's shard. The call fails if the shard
+// doesn't exist yet or has split.
 func inPresent(run func(*Space, *store, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])

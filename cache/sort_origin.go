@@ -25,7 +25,8 @@ type sorter interface {
 	SortPatterns(args [][]byte) []string
 }
 
-// sortLoads tracks the loads for a call or transaction. It holds no more keys than its SORT commands read.
+// sortLoads tracks the loads for a call or transaction. Its size is limited by the number of keys that its surveys
+// find.
 type sortLoads struct {
 	missing  []Key // missing in the last survey, and not requested yet
 	asked    []Key
@@ -55,7 +56,7 @@ const (
 const errSortLoads = "ORIGIN a key cannot be loaded: the keys for BY and GET of SORT change too fast, or do not fit " +
 	"into maxmemory together; sort fewer elements"
 
-// SortsRows reports whether a call may read keys that have origins through SORT patterns.
+// SortsRows reports whether a call's SORT patterns may refer to keys that have origins.
 func (s *Space) SortsRows(c *Call) bool {
 	if c.Cmd.Handler == nil && c.Cmd.Scope == ScopeKeys {
 		return false // the common case
@@ -70,9 +71,9 @@ func (s *Space) SortsRows(c *Call) bool {
 	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
 }
 
-// LoadSorted asks the origins for the keys that SORT patterns refer to. It covers the call first or, in a transaction,
-// all calls from first on. The keys in the calls' arguments must already be loaded. If the result is Unknown, the calls
-// must run before any other write.
+// LoadSorted asks the origins for the keys that SORT patterns refer to. It covers the given call and, in a transaction,
+// all later calls. The keys in the calls' arguments must already be loaded. A result of Unknown means that there is
+// nothing left to load, and the calls must then run before any other write.
 func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, errReply string) {
 	end := first.Next
 	if b.Whole {
@@ -97,7 +98,7 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, err
 	}
 	switch {
 	case waits:
-		b.Waits = 0 // these waits have their own limits
+		b.Waits = 0 // these waits are limited by maxSurveys and sortReloads instead
 		return Awaited, ""
 	case l.errReply != "":
 		return Failed, l.errReply
@@ -186,8 +187,8 @@ func (s *Space) survey(first, end *Call, now Millis) {
 	}
 }
 
-// unloadedFault returns an error reply if the patterns, applied to elements, refer to a key that is not loaded.
-// Otherwise it returns "".
+// unloadedFault returns an error reply if the patterns, applied to elements, refer to a key that should have been
+// loaded but was not. It checks nothing unless r.lacks is set or the call has a Rehearsal.
 func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (errReply string) {
 	isMissing := r.lacks
 	if isMissing == nil {
@@ -213,7 +214,8 @@ func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patter
 // PatternKeys calls isMissing for each key that the SORT call c would read for BY at time now. If none is missing, it
 // does the same for GET. It changes nothing. A key's bytes are valid only during the callback.
 //
-// The calls from first up to c will run before the SORT. known is false if their effect on it can't be predicted.
+// c is in a list of calls whose head is the argument first. The calls ahead of c will run before it, and known is false
+// if their effect on the SORT can't be predicted.
 func (s *Space) PatternKeys(first, c *Call, now Millis, isMissing func(Key) bool) (known bool) {
 	calls := causesOf(first, c.Next, func(other *Call) bool { return other == c })
 	writes, trial := calls[:len(calls)-1], trialOf(c, now)

@@ -10,8 +10,8 @@ import (
 
 // The keys that a SORT reads depend on the earlier writes in its transaction or script, which can't pause for a load.
 // So those calls are first rehearsed (dry-run) on copies of their keys. That shows which keys to load, but is no
-// guarantee, because a script may depend on the time, for example. The real SORT therefore fails if it misses a key
-// that the rehearsal did not.
+// guarantee, because a script may depend on the time, for example. The real SORT therefore fails if it needs a key that
+// has an origin and is not cached, unless the rehearsal recorded that key as absent.
 
 // Rehearsal is the result of a call's dry run on copies of its keys. It is logged ahead of the call, so that replicas
 // agree.
@@ -36,10 +36,11 @@ type copiedKey struct {
 	hash uint64
 }
 
-// Supply attaches the Rehearsal to one of a script's commands. During the rehearsal, it also copies the command's keys.
+// Supply attaches the Rehearsal to a call, such as one of a script's commands. During the rehearsal, it also copies the
+// call's keys.
 func (r *Rehearsal) Supply(c *Call) {
 	c.Rehearsal = r
-	if r.copies == nil || c.Cmd.Handler != nil { // a script's commands copy their own keys
+	if r.copies == nil || c.Cmd.Handler != nil { // a script's keys are copied as its commands use them
 		return
 	}
 	for i := range c.Keys {
@@ -65,7 +66,8 @@ func (s *Space) holder(c *Call, k *Key) *Space {
 	return r.copies.real
 }
 
-// unforeseen reports whether a SORT missed a key that its origin may have, and that its rehearsal didn't find absent.
+// isUnexpectedMiss reports whether k has an origin, is not cached, and was not recorded as absent by the call's
+// rehearsal. During the rehearsal, it records such a key and returns false.
 func (s *Space) unforeseen(c *Call, k Key) bool {
 	r := c.Rehearsal
 	matches := func(pattern string) bool { return Match([]byte(pattern), k.Bytes, false) }
@@ -98,13 +100,14 @@ func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	return r
 }
 
-// trialOf returns a copy of a call that runs without being observed.
+// trialOf returns a copy of a call for a dry run. The copy has its own reply, and raises no keyspace events.
 func trialOf(c *Call, now Millis) *Call {
 	return &Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, DB: c.DB, Now: now, Seed: c.Seed, Bound: c.Bound,
 		Spare: c.Spare, Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
 }
 
-// causesOf returns the wanted calls from first up to end, along with the writes that they may depend on.
+// causesOf returns the calls in the range [first, end) that satisfy wanted, along with the earlier writes that they may
+// depend on.
 func causesOf(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
 	var all []*Call
 	for c := first; c != end; c = c.Next {
@@ -151,7 +154,7 @@ func (in *inputs) changedBy(c *Call) bool {
 	})
 }
 
-// roams reports whether the call is a script that may use keys that are not among its arguments.
+// mayUseAnyKey reports whether the call is a script that may use keys that are not among its arguments.
 func (c *Call) roams() bool {
 	return c.Cmd.Handler != nil && (c.Cmd.Undeclared || c.Cmd.Scope == ScopeAll)
 }

@@ -2,8 +2,8 @@ package cache
 
 import "bytes"
 
-// PatternsOutside is like Patterns, but only considers options that may refer to keys outside the sorted key's slot.
-// Only a complete hash tag before the wildcard fixes the slot, because an element may contain braces too.
+// PatternsOutside returns "BY" or "GET" if that option may refer to keys outside the sorted key's slot, and ""
+// otherwise. Only a complete hash tag before the wildcard fixes the slot, because an element may contain braces too.
 func (c *Command) PatternsOutside(l *Layout, args [][]byte) string {
 	outside := func(pattern []byte) bool {
 		prefix, _, _, names := cutPattern(pattern)
@@ -11,7 +11,7 @@ func (c *Command) PatternsOutside(l *Layout, args [][]byte) string {
 		tagged := bytes.IndexByte(rest, '}') > 0
 		return names && (!tagged || l.Slot(prefix) != l.Slot(args[1]))
 	}
-	r, _ := parseSort(c, args) // a command with an invalid option reads no keys
+	r, _ := parseSort(c, args) // the error doesn't matter, because an invalid command reads no keys
 	if outside(r.by) {
 		return "BY"
 	}

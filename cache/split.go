@@ -8,16 +8,18 @@ import (
 	"duva/cache/internal/search"
 )
 
-// A shard divides its tables before it splits. Its children exist from then on, but only as homes for keys: their dicts
-// and indexes still count as the parent's. The first child's keys stay where they are. A walk in hash order moves the
-// table entries (places) of all other keys, while the records stay in their slabs. A key's slot and hash therefore
-// determine which dict holds it, and a lookup reads only one table.
+// A shard prepares for a split by dividing its hash tables (dicts) among its future children. Until the split, the
+// children are only homes that hold keys, and their dicts and indexes still count as the parent's.
+//
+// The first child's keys stay where they are. A walk in hash order moves the table entries (places) of all other keys,
+// while the records stay in their slabs. A key's slot tells whether it moves, and its hash tells whether the walk has
+// moved it yet, so a lookup reads only one table.
 
 // division is a shard's state from the first call to Divide onward.
 type division struct {
 	children []*shard
 	bounds   [singleChildren - 1]int32 // the last slots of the first two children
-	passed   []uint64                  // the walk's position by database; scanEnd for databases beyond the slice
+	passed   []uint64                  // the walk's position in each database; databases past the end count as finished
 	split    bool
 }
 
@@ -28,8 +30,8 @@ const (
 	orderWork  = 1000 // moving a dict.order entry
 )
 
-// dividedTo is the maximum number of items in a page that the walk merges. Using mergedTo would leave most pages half
-// empty.
+// dividedTo is the maximum number of items in a page that results from merging during the walk. The usual limit,
+// mergedTo, would leave most pages half empty.
 const dividedTo = splitAt - 4
 
 // child returns the index of the child that owns slot. It is branchless, because a branch would be mispredicted for
@@ -38,7 +40,7 @@ func (v *division) child(slot int) int {
 	return int(uint32(v.bounds[0]-int32(slot))>>31 + uint32(v.bounds[1]-int32(slot))>>31)
 }
 
-// home returns the shard whose dicts and indexes hold a key. sh must be the key's initial shard.
+// home returns the shard whose dicts and indexes hold a key. sh must be the shard that had the key before any split.
 func (sh *shard) home(db int, k *Key) *shard {
 	if sh.division == nil {
 		return sh
@@ -64,8 +66,9 @@ func (sh *shard) descend(db int, k *Key) *shard {
 	return sh
 }
 
-// Divide does about 0.2 ms of the work that prepares a present shard for Split, and reports whether all of it is done.
-// The shard then stays divided, whatever happens to its keys. Divide does not change the effect of any command.
+// Divide does about 0.2 ms of the work that prepares a shard for Split, and reports whether all of it is done. The
+// shard must be present: it exists and has not split. Once divided, it stays divided, whatever happens to its keys.
+// Divide does not change the effect of any command.
 func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
 
 // maxCopied is how much memory the copies made for a cut (a copy-on-write view) may use before the walk should pause.
@@ -157,13 +160,14 @@ func (sh *shard) dividePage(d *dict, maxWork int) (work int) {
 	}
 	slices.Sort(leaving)
 	for len(leaving) > 0 {
-		// Keys that can't be separated into different pages move together, because otherwise new keys could take their
-		// room.
+		// Keys whose hashes have the same top maxDepth bits must share a page, so they move together. Otherwise, new
+		// keys could fill the child's page before the rest have moved.
 		*passed = leaving[0]>>32 | (1<<(32-st.maxDepth) - 1) + 1
 		moved := make([]item, 0, 4)
 		for ; len(leaving) > 0 && leaving[0]>>32 < *passed; leaving = leaving[1:] {
 			to := v.children[uint8(leaving[0]>>8)].need(d.db)
-			moved = append(moved, item{d: to, s: &p.places[uint8(leaving[0])]}) // the old place keeps its ref
+			// The old place's ref is still readable after the move.
+			moved = append(moved, item{d: to, s: &p.places[uint8(leaving[0])]})
 			work += d.item(pn, uint32(uint8(leaving[0]))).moveTo(to)
 		}
 		for _, it := range moved {
@@ -220,8 +224,8 @@ func (v *division) swap(a, b int) {
 }
 
 // Split replaces a shard with its children, both in the Space and in its layout, which must come from Fork. Divide must
-// have returned true. The time taken is independent of the number of keys. The node does not lead the children; see
-// SetLed.
+// have returned true. The time taken is independent of the number of keys. The node starts out as a follower for the
+// children; see SetLed.
 //
 // Afterwards, keys, views, cuts, walks and searches that specify the old shard refer to its descendants' items.
 // ClearShard, SetLed, expiration and eviction don't: to them, the old shard is empty.
@@ -251,7 +255,7 @@ func (sh *shard) split() {
 	}
 }
 
-// reaching grows table, if necessary, so that index is valid.
+// growToIndex grows table, if necessary, so that index is valid.
 func reaching[T any](table []T, index int) []T {
 	return append(table, make([]T, max(0, index+1-len(table)))...)
 }

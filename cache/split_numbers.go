@@ -14,10 +14,10 @@ import (
 //
 // A shard's slots and ancestors can therefore be computed from its number, and each row has the same boundaries as a
 // layout with that many initial shards. If there is only one initial shard, it has three children instead, one for each
-// node of a small cluster.
+// node of a small cluster. Those three and their descendants are numbered as above, plus one.
 
 const (
-	// finestShards is the length of the last row. Its shards have at least ten slots each, and can't be split.
+	// finestShards is the maximum length of a row that splits can create. It leaves each shard at least ten slots.
 	finestShards = 1536
 
 	// ShardNumbers is an exclusive upper bound on the shard numbers that splits can create.
@@ -26,9 +26,9 @@ const (
 	singleChildren = 3
 )
 
-// partition is an immutable list of a layout's present shards after a split.
+// partition is an immutable list of the shards that are present (created and not yet split) after a split.
 type partition struct {
-	finest  []uint16 // the present shard for each position in the longest row that has one
+	finest  []uint16 // the present shard that covers each position in the row of the smallest present shard
 	present []int
 	numbers int
 }
@@ -146,7 +146,7 @@ func (l *Layout) Split(shard int) {
 		present := l.presentIn(old)
 		i := slices.Index(present, shard)
 		next := l.newPartition(slices.Concat(present[:i], children, present[i+1:]))
-		if l.splits.CompareAndSwap(old, next) { // fails if another owner split one of its shards concurrently
+		if l.splits.CompareAndSwap(old, next) { // fails if another shard was split concurrently
 			return
 		}
 	}

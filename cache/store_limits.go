@@ -15,7 +15,7 @@ import (
 // is one on slab chunks; see slab.Allocator.Exhausted.
 const (
 	// mostKeys is the maximum number of keys per owner, and also of blobs, whose numbers have 31 bits. With many more
-	// keys, pages would reach maxDepth by chance.
+	// keys, hash collisions would fill pages that are at maxDepth and so can't split.
 	mostKeys = 2_100_000_000
 
 	// mostElements is the maximum number of elements in one container.
@@ -39,8 +39,8 @@ const (
 type ceilings struct {
 	keys, elements, pending int // mostKeys, mostElements and mostPending; tests lower them
 
-	// long is set once any container has reached half of the elements limit. Until then, calls don't need to check
-	// their containers.
+	// The long flag is set once any container has reached half of the limit on elements. Until then, calls don't need
+	// to check their containers.
 	long atomic.Bool
 }
 
@@ -93,7 +93,7 @@ func (s *Space) Headroom() (bytes int64, near bool) {
 	return int64(float64(st.used()) * ((1-1.0/evictedPart)/filled - 1)), true
 }
 
-// noteLength must be called with a container's length whenever the container gets a new block.
+// noteLength maintains l.long. It must be called with a container's length whenever the container gets a new block.
 func (l *ceilings) noteLength(elements int) {
 	if elements >= l.elements/2 {
 		l.long.Store(true)

@@ -10,8 +10,9 @@ import (
 	"duva/persist/rdb"
 )
 
-// storedHeader is the size of the piece count that precedes a compressed value in Items. A cut (copy-on-write view) for
-// a snapshot takes such values without decoding them; see package dictsnapshot. They are encoded as
+// storedHeader is the size of the piece count that precedes a compressed value in Items. A piece is a whole value or
+// one leaf of a large container. A cut (copy-on-write view) for a snapshot takes compressed values without decoding
+// them; see package dictsnapshot. They are encoded as
 //
 //	| number of pieces (4) | body |
 //
@@ -19,8 +20,8 @@ import (
 const storedHeader = 4
 
 // KeepCompressed makes the cut emit compressed values as they are, with the types rdb.TypeStored and
-// rdb.TypeStoredPart. Only StoredWriter and Space.Load can use such items. The caller must still hold the owners with
-// which it began the cut.
+// rdb.TypeStoredPart. Only StoredWriter and Space.Load can use such items. The caller must still hold the shard actors
+// with which it began the cut.
 func (c *Cut) KeepCompressed() {
 	for i := range c.parts {
 		c.parts[i].keepsCompressed = true
@@ -116,8 +117,9 @@ func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) dictsnapsho
 		RawLength: int(vlen & rawLengthMask), Compressed: true, Edited: slot.edited}
 }
 
-// chooseLeaves makes the cut take the item's container leaf by leaf if any leaf in the same store or annex is
-// compressed. Checking the container's own leaves would take too long.
+// chooseLeaves makes the cut take the item's container leaf by leaf if it may have compressed leaves, or is accounted
+// as compressed. Checking the container's own leaves would take too long, so it checks whether any leaf in the same
+// store or annex (per-container arena) is compressed.
 func (v *viewed) chooseLeaves(it item) {
 	if _, ok := it.form(); ok {
 		v.sparing = it.sparingDictionary()
@@ -125,7 +127,8 @@ func (v *viewed) chooseLeaves(it item) {
 	}
 }
 
-// takeLeaves adds the next leaves to into, until it holds the given number of bytes.
+// takeLeaves adds the container's next leaves to a list of items, as one part. It stops once the list holds the given
+// number of bytes, or the part's decoded size reaches longSlice.
 func (v *viewed) takeLeaves(into *Items, bytes int) {
 	form, first, pieces := dictsnapshot.List, v.rank, 0
 	if v.kind == KindHash {
@@ -146,7 +149,8 @@ func (v *viewed) takeLeaves(into *Items, bytes int) {
 		into.addPiece(&p)
 		v.rank = leaf.To
 		raw += p.RawLength
-		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes each part without yielding
+		// Limit the decoded size too, because the loader decodes each part without yielding.
+		full = into.Bytes() >= bytes || raw >= longSlice
 	}
 	if v.rank < v.view.Len() {
 		into.endStored(rdb.TypeStoredPart, first, pieces)

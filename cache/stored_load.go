@@ -78,7 +78,7 @@ func (r *StoredReader) EndFile() error {
 }
 
 // AcceptCompressed must be called before the first Load of compressed values. They stay compressed even with
-// CompressNone. The caller must hold all of the keyspace's owners, because values move between them.
+// CompressNone. The caller must hold all of the keyspace's owners (shard actors), because values move between owners.
 func (s *Space) AcceptCompressed() {
 	warmBytes := new(atomic.Int64)
 	for _, st := range s.stores {
@@ -96,11 +96,12 @@ func (s *Space) AdoptDictionaries() {
 	l.due = true
 }
 
-// loadedSlots is how many slots loaded dictionaries may fill. Values that use any further dictionaries are decoded, and
-// the remaining slots let the node recompress them with its own dictionaries.
+// loadedSlots is how many of a store's dictionary slots may be filled by dictionaries from snapshots. Values that need
+// any further dictionaries are decoded. The remaining slots let the node recompress those values with its own
+// dictionaries.
 const loadedSlots = dictionarySlots - 32
 
-// takes reports whether a slot is available for the loaded dictionary d.
+// hasSlotFor reports whether a slot is available for the loaded dictionary d.
 func (c *compressedCells) takes(d *dictcodec.Dictionary) bool {
 	return c.takesUse(slotUse{dictionary: d})
 }
@@ -239,7 +240,8 @@ func (s *Space) loadLeaves(c *Call, k *Key, body *dictsnapshot.Body, deadline Mi
 	return err
 }
 
-// loadLeaf appends the next piece to a container. See kindRow for the meaning of grown.
+// loadLeaf appends the next piece to a container. grown is true if OBJECT ENCODING should now report the encoding for a
+// large hash.
 func (st *store) loadLeaf(kind Kind, v *types.Container, body *dictsnapshot.Body) (grown bool, err error) {
 	p, err := body.Next()
 	if err != nil {

@@ -6,8 +6,8 @@ type Traits uint64
 
 // The traits of data commands.
 const (
-	// Brief commands have short replies, and use time and memory in proportion to their arguments. The only effect of
-	// omitting this trait is that pipelines run in shorter rounds.
+	// Brief commands have short replies, and use time and memory in proportion to their arguments. Omitting this trait
+	// is safe but slower: for example, pipelines then run in shorter rounds.
 	Brief Traits = 1 << iota
 
 	AllKeys      // needs the keys of all shards, like DBSIZE
@@ -16,7 +16,7 @@ const (
 	Swaps        // swaps databases Args[1] and Args[2]
 	PerKey       // does the same thing to each key; see Command.Separable
 	Deletes      // deletes its keys, whatever they hold
-	Overwrites   // its keys' new values and deadlines never depend on the old ones
+	Overwrites   // if it succeeds, its keys' new values and deadlines don't depend on the old ones
 	Transfers    // moves or copies a whole value along with its deadline
 	KeepsSource  // with Transfers: copies rather than moves
 	TwoDatabases // may specify a second database; see Call.Target
@@ -46,20 +46,20 @@ const (
 	retimesKey privateTraits = 1 << iota // changes only its key's deadline
 
 	retimesFields // changes only the deadlines of fields
-	// describesItem commands are about the cached item or its TTL. They involve an origin only if it has the key's TTL
-	// too; see Origins.Entire and HoldsDeadlines.
+	// describesItem commands, such as EXISTS and EXPIRE, are about the cached item or its TTL. They involve an origin
+	// only if the origin stores TTLs too; see Origins.Entire and HoldsDeadlines.
 	describesItem
 	upkeep        // is issued by the shard actor, and never needs a key from an origin
-	unrecorded    // writes keys whose origins already have the values
+	unrecorded    // is a write, but changes no values in its keys' origins
 	conditional   // needs the old value, even though KeyAccess doesn't say so
 	needsReplace  // changes its last key only if that doesn't exist or REPLACE is given
 	setsStrings   // each key argument is followed by a new string value
 	patchesString // writes its last argument into a string
 	unites        // its destination may become as large as its largest source
-	claims        // calls Call.takes, though nothing else in its definition makes Call.Amplifies true
+	claims        // reserves memory with Call.takes, so Call.Amplifies must be true
 	sorts         // has SORT's options
 	borrows       // see Command.Borrows
-	loadsDump     // creates keys from a dump, so it can be sent in parts; see RestoreParts
+	loadsDump     // may be used to import a key from a dump, so it can be sent in parts; see RestoreParts
 	increments    // adds its last argument to an integer
 	decrements    // subtracts its last argument from an integer, or 1 if the key is the only argument
 )
@@ -79,7 +79,7 @@ func (c *Command) Empties(db, selected int) bool {
 // inherits the properties of the built-in command with the same name, because permissions, origins and replicas depend
 // on them.
 
-// namesakes holds the built-in definitions by name. It is filled by init rather than an initializer, because the
+// builtins holds the built-in definitions by name. It is filled by init rather than an initializer, because the
 // commands' functions refer to it.
 var namesakes = map[string]*Command{
 	"select":            {DatabaseAt: 1},

@@ -10,7 +10,9 @@ import (
 )
 
 // This file converts an item's clock bits (its eviction state) to and from an rdb.Use (its access statistics), so that
-// a restarted server remembers which keys are in use. Digests exclude them, because they differ between replicas.
+// a restarted server remembers which keys are in use. The statistics differ between replicas, so digests exclude them.
+// The fields of an rdb.Use depend on the eviction policy. LHD measures a key's age in ticks, which advance with
+// traffic.
 //
 //	policy    Idle                           Freq                              Ticks
 //	LRU, LRM  seconds since the last access
@@ -53,7 +55,7 @@ func (c *Cut) KeepUses(now Millis) {
 // UseTime describes how the cut's idle times were measured. Any goroutine may call it.
 func (c *Cut) UseTime() UseTime { return c.useTime }
 
-// useOf returns an item's access statistics. An item that was accessed after u's instant has no idle time.
+// useOf returns an item's access statistics. An item that was accessed after u's instant has an idle time of 0.
 func (u *useClock) useOf(it item) rdb.Use {
 	switch st := it.d.st; {
 	case u.At == 0:
@@ -83,7 +85,8 @@ func (u *useClock) untaggedUse(it item) rdb.Use {
 	l := it.d.st.lhd
 	rated := l.untaggedIdle(it.s, u.At)
 	idle := uint32(rated / 1000)
-	if l.afterLFU { // after LFU, rated only ranks the item, so use the minute of its last access
+	// After LFU, untaggedIdle is a ranking rather than a real idle time, so use the minute of the last access.
+	if l.afterLFU {
 		idle = uint32(max(0, it.s.unusedMinutes(u.At)-1) * 60)
 	}
 	ticks := min(float32(rated)/u.model.tickMillis.load()+float32(u.tick), oldestTick) // see untaggedScore
@@ -117,7 +120,7 @@ func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
 	}
 }
 
-// lastUse returns the access time that use's idle time implies, clamped to the range of a stamp.
+// lastUse returns the access time that use's idle time implies, clamped to the range that the clock bits can represent.
 func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 	end := now
 	if t.At > 0 {
@@ -127,8 +130,8 @@ func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 }
 
 // ticks returns the LHD age for an item of the given size. If the statistics come from another policy, the tick rate is
-// unknown, so only the order of the items is preserved. The square root fits both seconds and weeks into the range of
-// ages.
+// unknown, so only the order of the items is preserved. Taking the square root of the idle time fits both seconds and
+// weeks into the range of ages.
 func (t UseTime) ticks(use rdb.Use, bytes int) uint32 {
 	switch {
 	case use.HasTicks:
@@ -139,8 +142,9 @@ func (t UseTime) ticks(use rdb.Use, bytes int) uint32 {
 		return use.Idle / t.TickSeconds
 	}
 	ticks := 4 * math.Sqrt(float64(use.Idle))
-	// With the square root alone, all keys in a cache that turns over in seconds would soon look equally old.
-	// TickMillis may reflect a burst or a pause, so its term is only added to the root, which preserves the order.
+	// With the square root alone, all keys in a cache that turns over in seconds would soon look equally old, so add
+	// the idle time converted to ticks. That term can't replace the root, because TickMillis may reflect a burst or a
+	// pause. The root keeps the items in order even then.
 	if t.TickMillis != 0 {
 		// The order within a second is unknown, so treat larger items as older, which evicts them first.
 		seconds := float64(use.Idle) + float64(bits.Len(uint(bytes)))/32

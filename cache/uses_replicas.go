@@ -25,8 +25,9 @@ const (
 	listedPages      = 64      // bounds the time per list when pages are nearly empty
 )
 
-// AppendUses appends a list of access statistics for some of a shard's keys, until dst holds at least the given number
-// of bytes. Pass 0 as the first cursor; next is 0 after the last list. The sequence ends early if the shard splits.
+// AppendUses appends a list of access statistics for some of a shard's keys. It stops once dst holds at least the given
+// number of bytes, or after listedPages pages. Pass 0 as the first cursor; next is 0 after the last list. The sequence
+// ends early if the shard starts to split.
 func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now Millis) (list []byte, next uint64) {
 	sh := s.born(shard)
 	if !sh.present() || sh.division != nil {
@@ -85,18 +86,18 @@ func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
 	return dst
 }
 
-// UseMark is an instant on the eviction policy's clock.
+// UseMark is an instant, measured in LHD ticks. The other eviction policies don't use it.
 type UseMark uint32
 
-// UseMark returns the current instant, or the instant of the earliest read that is still on its way to the other
-// replicas.
+// UseMark returns the current instant, or the instant of the earliest read that the other replicas may not know about
+// yet.
 func (s *Space) UseMark() UseMark {
 	st := s.stores[0]
 	return UseMark(st.reads.toldUntil(st.useClock(0).tick))
 }
 
-// HearUses applies a list from AppendUses, which this replica requested at the instant asked. It ignores lists from
-// replicas with a different eviction policy. The Space must have a single owner.
+// HearUses applies a list from AppendUses. The argument asked is when this replica requested it. Lists from replicas
+// with a different eviction policy are ignored. The Space must have a single owner.
 func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	st := s.stores[0]
 	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
@@ -127,15 +128,15 @@ func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, no
 	case st.lhd == nil:
 		return use.HasIdle && t.lastUse(use, now)/1000 > st.lastUse(s, now)/1000
 	}
-	// The local age is too low, because no hits advanced the ticks during log replay. So keep it only if the last
-	// access happened after the request, when the other replica may not know about it. An item that the other replica
-	// has not accessed under LHD has no Freq.
+	// The local age is too low, because no hits advanced the ticks during log replay. So keep it only if the item was
+	// accessed after the request, since the other replica may not know about that access. Also keep it if use has no
+	// Freq, which means that the other replica has not accessed the item under LHD.
 	state, tagged := st.lhd.state(s)
 	tick := st.lhd.shared.tick()
 	return use.HasFreq && (!tagged || state.Age(tick) > uint32(tick-asked))
 }
 
-// HearIdleTime applies another replica's reply to an OBJECT IDLETIME command that was sent at time asked.
+// HearIdleTime applies another replica's reply to OBJECT IDLETIME. The argument asked is when the command was sent.
 func (s *Space) HearIdleTime(db int, k *Key, seconds int64, asked Millis) {
 	it := s.locate(db, k)
 	if it.ok() && !it.d.st.lfu && it.d.st.lhd == nil && seconds < it.idle(asked) {

@@ -7,8 +7,8 @@ import (
 )
 
 // tickTimes maps each LHD tick to the latest Unix second at which a key with that tick may have been accessed. Ticks
-// advance with traffic, so a mean tick duration can't convert an age to a time. It is a ring buffer with as many ticks
-// as an lhd.State can distinguish, and 0 means that the time is unknown. Any goroutine may call its methods.
+// advance with traffic, so a mean tick duration can't convert an age to a time. The table is a ring buffer with as many
+// ticks as an lhd.State can distinguish, and 0 means that the time is unknown. Any goroutine may call its methods.
 type tickTimes struct {
 	seconds [timedTicks]atomic.Uint32
 	open    atomic.Uint32 // the first lhd.Tick that is not known to have ended
