@@ -37,7 +37,7 @@ func direction(x, y float64) float64 {
 	case length == 0:
 	case math.Abs(y) <= math.Abs(x):
 		angle = Asin(math.Abs(y) / length)
-	default: // the sine is nearly constant here
+	default: // Asin is imprecise near 1, so use the complementary angle
 		angle = halfPi - Asin(math.Abs(x)/length)
 	}
 	if x < 0 {
