@@ -12,7 +12,7 @@ type Records struct {
 	fields, words []string
 }
 
-// NewRecords returns a generator for the given format. Different formats share nothing but their punctuation.
+// NewRecords returns a generator for the given format. Each format has its own random field names and words.
 func NewRecords(format uint64) *Records {
 	r, random := &Records{format: format}, rand.New(rand.NewPCG(format, 1))
 	word := func(letters int) string {
@@ -31,8 +31,8 @@ func NewRecords(format uint64) *Records {
 	return r
 }
 
-// JSON returns the record with the given number as a JSON object with the given number of fields, each about 25 bytes
-// long.
+// JSON returns the record with the given number as a JSON object. It has an id, plus the given number of fields of
+// about 25 bytes each.
 func (r *Records) JSON(number, fields int) string {
 	random := rand.New(rand.NewPCG(r.format, uint64(number)))
 	b := fmt.Appendf(nil, `{"id":%d`, number)

@@ -14,7 +14,8 @@ type Workload struct {
 	Sizes []int // the size of each key's value, in bytes
 }
 
-// Seeded returns workloads with the given number of reads, for a cache that can hold room values of size meanBytes.
+// Seeded returns workloads with the given number of reads. The argument room is how many values of size meanBytes the
+// cache can hold.
 func Seeded(seed uint64, reads, room, meanBytes int) (all []Workload) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	popular, fresh := zipf(r, 10*room), 10*room
@@ -105,8 +106,8 @@ func (w Workload) LRUMisses(bytes int) (misses int) {
 	return misses
 }
 
-// Worth returns how much memory an exact LRU cache needs to get down to the given number of misses, as a multiple of
-// bytes between 1/8 and 8.
+// Worth returns how much memory an exact LRU cache needs to get down to the given number of misses. The result is a
+// multiple of the given size, between 1/8 and 8.
 func (w Workload) Worth(misses, bytes int) float64 {
 	low, high := 1.0/8, 8.0
 	for range 10 {
@@ -119,7 +120,8 @@ func (w Workload) Worth(misses, bytes int) float64 {
 	return math.Sqrt(low * high)
 }
 
-// ScaledTo returns the workload with its sizes scaled to total about bytes, and each capped at largest.
+// ScaledTo returns the workload with its sizes scaled so that they add up to about the given number of bytes. Each size
+// is then capped at the argument largest.
 func (w Workload) ScaledTo(bytes, largest int) Workload {
 	factor := float64(bytes) / float64(w.Bytes())
 	w.Sizes = slices.Clone(w.Sizes)
