@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The date functions work on Unix seconds in UTC. They return Null for a value that is not a valid time.
+// The date functions work on Unix seconds in UTC. They return Null if given a time that is not a number.
 
 // maxSeconds is the largest Unix time that a float64 can represent to the second.
 const maxSeconds = 1 << 53

@@ -10,14 +10,14 @@
 //	rows, total, err := p.Result()
 //
 // Rows may arrive in any order. The result is as if they had arrived sorted by [Row.Order], so it does not depend on
-// which shards hold the documents. Only the steps that need this order pay for it.
+// which shards hold the documents, apart from rounding errors. Only the steps that need this order pay for it.
 //
 // # Expressions
 //
 //	expression  operand { operator operand }
 //	operator    by rising precedence:  ||   &&   == != < <= > >=   + -   * / %   ^
-//	operand     number | text in quotes | "@"column | "$"parameter | "NULL" | ( "-" | "+" | "!" ) operand
-//	            "(" expression ")" | function "(" expression { "," expression } ")"
+//	operand     number | text in quotes | "@"column | "$"parameter | "NULL" | "inf" | ( "-" | "+" | "!" ) operand
+//	            | "(" expression ")" | function "(" expression { "," expression } ")"
 //
 // # Design
 //

@@ -14,7 +14,7 @@ type Group struct {
 	Reducers []Reducer
 
 	byIdentity map[string]*group
-	groups     []*group // groups that have not been released yet
+	groups     []*group // groups that have not been passed on to the next step yet
 
 	// The remaining fields describe the row being processed.
 	identity []byte
@@ -24,7 +24,7 @@ type Group struct {
 
 type group struct {
 	row          Row
-	accumulators []accumulator // one for each remaining reducer whose result is not in row yet
+	accumulators []accumulator // one for each reducer whose result is not in the row yet
 	place        uint32        // position among the groups that share the same first row
 }
 

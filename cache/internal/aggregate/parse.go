@@ -65,7 +65,7 @@ func (p *parser) expect(token string) {
 	}
 }
 
-// expression parses operands joined by operators whose precedence is greater than above.
+// expression parses operands joined by operators with a higher precedence than the given one.
 func (p *parser) expression(above int) *Expression {
 	left := p.operand()
 	for more := true; more; {
@@ -124,8 +124,8 @@ func isNameByte(b byte) bool {
 
 func (p *parser) name() string { return string(p.unescape(isNameByte)) }
 
-// unescape consumes and returns bytes for as long as belongs accepts them. Punctuation or a space that is escaped with
-// a backslash is always accepted.
+// unescape consumes and returns bytes for as long as the callback accepts them. Punctuation or a space that is escaped
+// with a backslash is always accepted.
 func (p *parser) unescape(belongs func(byte) bool) (text []byte) {
 	for ; p.rest != ""; p.rest = p.rest[1:] {
 		if p.rest[0] == '\\' && len(p.rest) > 1 && !isNameByte(p.rest[1]) {

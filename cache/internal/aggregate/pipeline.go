@@ -80,7 +80,7 @@ type Pipeline struct {
 func New(steps []Step) *Pipeline {
 	p := new(Pipeline)
 	var sorted *Sort // the step that ordered the rows, or nil if they are unordered
-	complete := true // no step after sorted drops rows
+	complete := true // no rows have been dropped since that step
 	for _, step := range append(slices.Clip(steps), &p.output) {
 		limit, limits := step.(*Limit)
 		if sorted == nil && (limits || step == &p.output) {
@@ -105,8 +105,9 @@ func New(steps []Step) *Pipeline {
 	return p
 }
 
-// Advance runs for about work nanoseconds, and reports whether the pipeline is complete. next must return the next
-// input row, or nil after the last one. It may reuse the Row, but not the bytes that the Row refers to.
+// Advance does about the given amount of work, in nanoseconds, and reports whether the pipeline is complete. The
+// callback must return the next input row, or nil after the last one. It may reuse the Row, but not the bytes that the
+// Row refers to.
 func (p *Pipeline) Advance(work int, next func() *Row) (done bool) {
 	for p.left = work; p.err == nil && p.fed < len(p.steps); {
 		if p.left <= 0 {

@@ -51,7 +51,7 @@ func (f Reduction) newAccumulator() accumulator {
 	return &moments{minimum: math.Inf(1), maximum: math.Inf(-1)}
 }
 
-// total is a compensated sum (Neumaier, 1974). It tracks rounding errors so that the order of the rows does not affect
+// total is a compensated sum (Neumaier, 1974). It tracks rounding errors so that the order of the rows rarely affects
 // the result.
 type total struct{ rounded, lost float64 }
 
@@ -115,7 +115,7 @@ func (a *moments) result(_ *meter, reducer *Reducer) (Value, bool) {
 
 func ascending(a, b *Value) int { return compare(*a, *b) }
 
-// quantile finds the smallest number that is greater than or equal to the given fraction of all numbers.
+// quantile finds the smallest input x such that at least the fraction Reducer.Share of all inputs are at most x.
 type quantile struct {
 	numbers heap[*Value]
 	popped  int

@@ -43,7 +43,7 @@ func countParts(c call) Value {
 	return onlyIf(hasText, NumberOf(count))
 }
 
-// textOr is like text, but returns a default value if the operand is omitted.
+// textOr is like call.text, but returns a default value if the operand is omitted.
 func (c call) textOr(i int, usual string) (string, bool) {
 	if i >= len(c.operands) {
 		return usual, true

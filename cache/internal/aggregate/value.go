@@ -48,7 +48,7 @@ func truth(b bool) Value {
 
 func (v Value) exists() bool { return v.Kind > Null }
 
-// shown returns v, with Missing converted to Null.
+// orNull returns v, with Missing converted to Null.
 func (v Value) shown() Value {
 	v.Kind = max(v.Kind, Null)
 	return v
@@ -65,7 +65,7 @@ func (v Value) number() (float64, bool) {
 	return f, err == nil && !math.IsNaN(f)
 }
 
-// spelling returns v as a string. As in Redis, non-integers are formatted with 12 significant digits.
+// asText returns v as a string. As in Redis, non-integers are formatted with 12 significant digits.
 func (v Value) spelling() []byte {
 	switch f := v.Number; {
 	case v.Kind != Number || v.Text != nil:
