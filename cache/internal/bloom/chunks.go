@@ -14,7 +14,7 @@ import (
 //	| items (8) | layers (4) | options (4) | expansion (4) | layer (53) | ...
 //	+-----------+------------+-------------+---------------+------------+
 //
-// Every other chunk contains bits from a single layer. Its iterator is 1 plus the offset of its end within the
+// Each later chunk contains bits from a single layer. Its iterator is 1 plus the offset of its end within the
 // concatenated bits of all layers.
 
 const (

@@ -8,7 +8,7 @@ import (
 
 // draft is a working copy of a filter, outside the keyspace. A command cannot pause once it has modified its key, so a
 // command with many items adds them to a draft and stores the draft at the end. draft implements only the module.Value
-// methods that a filter uses.
+// methods that adding items needs.
 type draft struct {
 	module.Value
 	b []byte

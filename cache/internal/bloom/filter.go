@@ -43,7 +43,7 @@ func (h header) appendTo(b []byte) []byte {
 
 func decodeHeader(b []byte) header { return header{le.Uint32(b), le.Uint32(b[4:])} }
 
-// next returns the layer to add after last, in a filter that has the given number of layers.
+// next returns the layer to add to a filter, given its last layer and its number of layers.
 func (h header) next(last layer, layers int) (layer, error) {
 	switch {
 	case !h.scales():
@@ -131,7 +131,8 @@ func (f filter) summary() (s summary) {
 // layer, and all of its bits in the last one.
 func itemWork(layers int, last *layer) int { return 2 + layers + int(last.hashes)/4 }
 
-// longWork is the amount of work above which a command runs in time slices, so that other commands can run in between.
+// longWork is the amount of work above which a command may run in time slices, so that other commands can run in
+// between.
 const longWork = 8000
 
 // work estimates the work needed to add or look up items.
@@ -146,8 +147,8 @@ func (f filter) contains(c *module.Call, item []byte) bool {
 	return found
 }
 
-// search reports whether any layer contains p, and may pause. It also returns the number of layers examined, and stores
-// the last of them in last.
+// search reports whether any layer contains p, and may pause. It also returns the number of layers examined, and sets
+// *last to the one at which it stopped.
 func (f filter) search(c *module.Call, p probe, last *layer) (found bool, layers int) {
 	for *last = range f.layers() {
 		layers++

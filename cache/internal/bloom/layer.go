@@ -36,14 +36,14 @@ const (
 	maxCount = 1 << 40
 
 	// minBitsCap is the upper bound on minBits. It is one word less than 64 KiB, because a power of two has the most
-	// short probe cycles. It is enough for a rate of 1e-6.
+	// short probe cycles. It is enough for a rate of about 1e-6.
 	minBitsCap = 1<<19 - 64
 )
 
 var le = binary.LittleEndian
 
-// newLayer returns an empty layer. before is the number of layers that precede it. It returns false if the layer is too
-// large to store.
+// newLayer returns an empty layer, or false if it would be too large to store. The last argument is the number of
+// layers that precede it.
 func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 	if rate <= 0 || capacity > maxCount {
 		return layer{}, false
