@@ -18,7 +18,8 @@ func NewBulk(seed uint64) *Generator {
 	g := New(seed)
 	g.sendsBulk = true
 	g.groups = g.groups[:1]
-	g.length = min(g.length, 20_000) // a list may refer to a large string thousands of times
+	// Keep strings short, because an argument list may refer to the same one thousands of times.
+	g.length = min(g.length, 20_000)
 	return g
 }
 
@@ -42,8 +43,8 @@ func (s *series) moveTo(g *Generator, position int) {
 	}
 }
 
-// bulk returns a few commands with long argument lists for one key. They draw from the same elements, so a later
-// command may find none, some or all of its elements already present.
+// bulk returns a few commands with long argument lists, mostly for the same key. They draw from the same elements, so a
+// later command may find none, some or all of its elements already present.
 func (g *Generator) bulk() (commands []Command) {
 	g.pinned = g.keyOf(g.group)
 	switch g.rand.IntN(4) {
@@ -66,7 +67,8 @@ func (g *Generator) bulk() (commands []Command) {
 	return commands
 }
 
-// rowWithList picks a command in the current group that takes a list. It prefers commands that add to a single key.
+// rowWithList picks a command that takes a list, and is in the current group or deletes keys. It prefers commands that
+// add to a single key.
 func (g *Generator) rowWithList() *row {
 	for {
 		r := pick(g, rows()...)

@@ -60,7 +60,7 @@ type Generator struct {
 	size   int      // number of elements in a large container
 	length int      // bytes of a large string
 	texts  int      // one in this many elements is not an integer; 0 if all are integers
-	suffix string   // appended to the non-integer elements
+	suffix string   // appended to most non-integer elements
 
 	sendsBulk bool // see NewBulk
 
@@ -69,7 +69,7 @@ type Generator struct {
 	now    cache.Millis
 	prefix string  // key prefix for the current step
 	group  string  // command group of the current step
-	pinned string  // the current step's only key, or "" if it uses several
+	pinned string  // if not "", the key that the current step uses instead of random ones
 	series *series // elements for the current step's long lists, or nil
 }
 
@@ -91,7 +91,7 @@ func New(seed uint64) *Generator {
 // Next returns the next step. Its expiration times are close to now.
 func (g *Generator) Next(now cache.Millis) Step { return g.step(now, "") }
 
-// Unrelated is like Next, but uses a separate set of keys.
+// Unrelated is like Next, but uses a different key prefix.
 func (g *Generator) Unrelated(now cache.Millis) Step { return g.step(now, "other:") }
 
 // Delay returns the time that passes before the next step.

@@ -21,7 +21,7 @@ type row struct {
 
 var table = sync.OnceValue(func() *cache.Table { return cache.NewTable(cache.Commands) })
 
-// rows returns all commands and subcommands that the cache runs.
+// rows returns the commands and subcommands in cache.Commands that have a Run function.
 var rows = sync.OnceValue(func() (all []*row) {
 	for _, cmd := range table().All() {
 		if cmd.Run != nil {
