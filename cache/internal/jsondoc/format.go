@@ -10,7 +10,7 @@ type Style struct {
 // IsCompact reports whether the style inserts nothing.
 func (s *Style) IsCompact() bool { return len(s.Indent)+len(s.Newline)+len(s.Space) == 0 }
 
-// Format appends a value with each child on a line of its own. The error is ErrTooMuchOutput.
+// Format appends v with the white space that style specifies. The only possible error is ErrTooMuchOutput.
 func (w *Workspace) Format(dst []byte, v Value, style *Style) ([]byte, error) {
 	base := len(dst)
 	for at, depth := 0, 0; at < len(v); {

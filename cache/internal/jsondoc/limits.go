@@ -3,8 +3,7 @@ package jsondoc
 import "errors"
 
 const (
-	// MaxBytes limits the size of a document in compact form. It matches the default of Valkey's
-	// json.max-document-size.
+	// MaxBytes limits the size of a document in compact form.
 	MaxBytes = 64 << 20
 
 	// MaxDepth limits how many arrays and objects enclose a value, as in RedisJSON.
@@ -13,13 +12,14 @@ const (
 	// MaxMatches limits the values that one path selects.
 	MaxMatches = 1 << 22
 
-	// MaxOutputBytes limits text that is assembled from matches, which may overlap or be indented.
+	// MaxOutputBytes limits the text that is assembled from a path's matches. That text can be much larger than the
+	// document, because matches may overlap and may be indented.
 	MaxOutputBytes = 256 << 20
 
 	maxNumberBytes = 2048 // the exact decimal form of a float64 has fewer than 1100 digits
 	maxPathBytes   = 64 << 10
 	maxFilterDepth = 32   // nesting of parentheses, negations and filters
-	maxPatternSize = 4096 // total size of a path's regular expressions; see compilePattern
+	maxPatternSize = 4096 // total size of a path's regular expressions; see pattern.size
 )
 
 // Effort is counted in units of roughly the time needed to scan one byte of a document, which is a nanosecond or less.

@@ -76,7 +76,8 @@ func (w *Workspace) appendMerged(dst []byte, target, patch Value) []byte {
 	return append(dst, '}')
 }
 
-// appendMergedMember appends a member of a patch and a comma, unless its value is null.
+// appendMergedMember appends the patch's member m, with its value merged into target, followed by a comma. It appends
+// nothing if m's value is null, which deletes the member.
 func (w *Workspace) appendMergedMember(dst []byte, target, patch Value, m member) []byte {
 	if m.value(patch).Kind() == Null {
 		return dst

@@ -104,7 +104,7 @@ func Power(dst []byte, a, b Value) ([]byte, error) {
 	switch {
 	case !a.isInteger() || !b.isInteger() || b.Float() < 0:
 		return appendFloat(dst, rough)
-	case math.Abs(rough) < 0x1p53 && b.Float() < 64: // all products were exact
+	case math.Abs(rough) < 0x1p53 && b.Float() < 64: // the float64 result is exact in this range
 		return strconv.AppendInt(dst, int64(rough), 10), nil
 	case math.Abs(rough) > 0x1p65: // the exact result could take very long to compute
 		return dst, ErrOverflow

@@ -295,7 +295,8 @@ func (s *pathParser) operand() ref {
 	return s.addLiteral(opLiteral, from)
 }
 
-// pattern compiles the right operand of =~ and returns its position in patterns, or -1 if it is a query.
+// pattern compiles the right operand of =~ and returns its index in Path.patterns. It returns -1 if the operand is a
+// query, whose value is not known yet.
 func (s *pathParser) pattern(operand *node) int32 {
 	if operand.op != opLiteral || s.err != nil {
 		return -1

@@ -63,7 +63,7 @@ func (v Value) IsEmpty() bool { return len(v) == 2 }
 type Cursor struct {
 	w                *Workspace
 	parent           Value
-	lead, start, end int // offsets in parent, as in Match
+	lead, start, end int // offsets in parent of the current child's name, value and end
 }
 
 // Children returns a cursor before the first child of an array or object. v may be followed by other text.

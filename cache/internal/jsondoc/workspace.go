@@ -4,11 +4,11 @@ import "slices"
 
 // Workspace holds one goroutine's buffers and tracks the effort that it spends. The zero value is ready to use.
 type Workspace struct {
-	// Pause is called after every slice of about 0.1 ms of work, so that the caller can do something else. It may be
+	// Pause is called after each time slice (about 0.1 ms of work), so that the caller can do something else. It may be
 	// nil.
 	Pause func()
 
-	// Takes is called before the buffers for matches or for a new document grow by the given number of bytes. If it
+	// Takes asks the caller for the given number of additional bytes, to hold matches or an edited document. If it
 	// returns false, the operation fails as if it had hit a limit. It may be nil.
 	Takes func(bytes int) bool
 
@@ -41,13 +41,14 @@ func (w *Workspace) Allow(documentBytes int) {
 	w.limit = min(w.limit+effortPerByte*int64(documentBytes), w.ceiling)
 }
 
-// Restrict caps the operation's effort limit at the cost of scanning n bytes.
+// Restrict lowers the operation's effort limit to at most n. Later calls to Allow can't raise it above that.
 func (w *Workspace) Restrict(n int) {
 	w.ceiling = min(w.ceiling, int64(n))
 	w.limit = min(w.limit, w.ceiling)
 }
 
-// needs reports whether a buffer may grow to the given size. taken tracks the buffer's peak size in this operation.
+// reserve reports whether a buffer may grow to the given size. It asks Takes only for the part above *peak, the largest
+// size requested for that buffer in this operation, and updates *peak.
 func (w *Workspace) needs(taken *int, bytes int) bool {
 	more := max(bytes-*taken, 0)
 	*taken += more
@@ -74,7 +75,7 @@ func (w *Workspace) Err() error {
 
 func (w *Workspace) exhausted() bool { return w.spent > w.limit }
 
-// Spend counts the effort of scanning n bytes, and pauses if a slice is complete.
+// Spend counts n units of effort, and calls Pause if the current time slice is used up.
 func (w *Workspace) Spend(n int) {
 	w.spent += int64(n)
 	if w.unpaused += n; w.unpaused >= SliceEffort {
