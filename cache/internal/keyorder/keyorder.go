@@ -14,7 +14,7 @@ import (
 // Entry represents one key. Different keys may have the same Position.
 type Entry struct {
 	Position     uint32
-	upper, lower uint32 // a uint64 would add padding
+	upper, lower uint32 // halves of the hash; a uint64 would add padding
 }
 
 // NewEntry returns the entry for a key with the given position and hash.
@@ -33,7 +33,9 @@ func compare(a, b Entry) int {
 }
 
 const (
-	chunkEntries = 128 // full chunks are split; two neighbors that fit in half a chunk are merged
+	// chunkEntries is a chunk's capacity. Add splits a full chunk, and Remove merges a chunk with the next one if
+	// together they would be at most half full.
+	chunkEntries = 128
 	chunkBytes   = 12*chunkEntries + 40
 )
 
