@@ -42,7 +42,8 @@
 // # Design
 //
 // The package is a core: it has no goroutines, clocks or I/O. It never sees keys, and its caller supplies the samples.
-// Nothing is stored or replicated. A wrong model costs hits, but never determines a command's result.
+// The model is neither saved nor replicated, although the caller may save keys' hit counts and ages; see [Restored]. A
+// wrong model costs hits, but never determines a command's result.
 //
 // Size alone can't distinguish query results from rows of the same size, and the prefix alone can't distinguish keys
 // whose names are hashes, so a Kind uses both. The more classes there are, the more slowly each one learns, so both are

@@ -42,7 +42,7 @@ func (h *History) Bytes() int { return slotBytes * len(h.slots) }
 func (h *History) Slots() int { return len(h.slots) }
 
 // Fit sizes the history for a cache with the given number of keys and amount of memory. Resizing forgets all keys, so
-// it leaves the size alone within a wide range.
+// Fit only resizes a history that is far from its ideal size or over its memory limit.
 func (h *History) Fit(keys, memory int) {
 	maxSlots := min(memory/memoryPart/slotBytes, 1<<31-1)
 	want := min(slotsPerKey*keys, maxSlots)

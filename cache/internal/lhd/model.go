@@ -8,11 +8,12 @@ import (
 // TurnTicks is the length of a turn, which is the time that a cache without hits takes to write as much as it holds.
 const TurnTicks = 64
 
-// SweepTicks is the interval in which an owner visits each of its keys once and reports the key's cell to Model.Saw.
+// SweepTicks is the period of the sweep, in which each shard actor visits its keys and reports their cells to
+// Model.Saw.
 const SweepTicks = 64
 
-// HitProgress is how much a hit advances the model's clock. A new key counts for more, because only new keys cause
-// evictions. Hits still count, so that keys age even when nothing is written.
+// HitProgress is how much a hit advances the model's clock, in units of progress; see TickProgress. A new key counts
+// for more, because only new keys cause evictions. Hits still count, so that keys age even when nothing is written.
 const HitProgress = 1
 
 // insertProgress is how much a new key of mean size advances the clock.
@@ -29,8 +30,8 @@ const (
 	decay = 0.985
 )
 
-// Model learns from the hits on all keys how long the cache must keep a key per hit. The zero value has no data, and
-// its waits grow with age, so it starts out behaving like LRU.
+// Model learns each cell's wait, which is how long the cache must keep such a key to earn one hit. In the zero value
+// the waits grow with age, so a new model behaves like LRU.
 type Model struct {
 	hits     [Cells]float32
 	exposure [Cells]float32 // total ticks that keys have spent in each cell
@@ -67,7 +68,8 @@ func (m *Model) Advance(progress, keys int) (due bool) {
 	m.sinceUpdate += progress
 	if tick := TickProgress(keys); m.progress >= tick {
 		m.now++
-		m.progress = min(m.progress-tick, tick) // a flush shortens the ticks, which must not make time jump
+		// Limit the carry. Ticks get shorter when many keys are deleted, and that must not make time jump.
+		m.progress = min(m.progress-tick, tick)
 	}
 	return m.now-m.updated >= updateTicks && m.sinceUpdate >= updateProgress
 }
@@ -107,9 +109,9 @@ func (m *Model) Update(waits *Waits) {
 // regularHits is the number of hits at which a key counts as regularly read.
 const regularHits = 3
 
-// PreferRegular gives a regularly read key that is due for another read a shorter wait than any never-read key that is
-// at least as old. All hits on a polled key come at the same age, so by the counts alone it would look hopeless as soon
-// as a poll is slightly late. The preference applies only up to the age until.
+// PreferRegular favors regularly read keys that are due for another read, up to an age of ageLimit. It makes their
+// waits shorter than those of unread keys of a common kind that are at least as old. All hits on a polled key come at
+// the same age, so by the counts alone it would look hopeless as soon as a poll is slightly late.
 func (m *Model) PreferRegular(w *Waits, until uint32) {
 	unread, last, common := float32(math.MaxFloat32), int(bucket(min(until, tickMask))), m.commonKinds()
 	for age := ages - 1; age >= 0; age-- {
@@ -126,8 +128,8 @@ func (m *Model) PreferRegular(w *Waits, until uint32) {
 	}
 }
 
-// commonKinds returns the kinds that have at least a quarter as many keys as the largest kind. The other kinds' waits
-// come mostly from usualWaits, which hot keys make short.
+// commonKinds returns the kinds that have at least a quarter of the largest kind's exposure. Rarer kinds are a poor
+// basis for comparison, because their waits come mostly from usualWaits, which hot keys make short.
 func (m *Model) commonKinds() (common [kinds]bool) {
 	var exposure [kinds]float32
 	for cell, ticks := range m.exposure[:kinds*ages] {
@@ -148,9 +150,9 @@ func decayed(count float32) float32 {
 	return count * decay
 }
 
-// usualWaits returns the ticks between hits for each age, regardless of class. An age with no data gets a wait
-// proportional to the age, using the factor that best fits all ages together. With a fixed factor, a cache without hits
-// would favor the ages that few keys have reached, and evict its newest keys.
+// usualWaits returns the ticks between hits for each age, regardless of class. An age with no data gets a wait that is
+// proportional to the age. The factor is fitted to the data for all ages. If it were fixed, a cache without hits would
+// give the shortest waits to the high ages that few keys have reached, and would evict its newest keys.
 func (m *Model) usualWaits() (waits [ages]float32) {
 	var hits, exposure, scale [ages]float32
 	allHits, allExposure, end := float32(1), float32(4), float32(0) // without any data, the factor is 4

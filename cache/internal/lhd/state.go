@@ -33,11 +33,11 @@ const (
 	classes    = kinds + maxHits*gaps
 	gaps       = 8
 	gapBuckets = 3 // age buckets per step of gap
-	longGap    = 3 // about a third of a turn
+	longGap    = 3 // a read is infrequent if its gap is at least this (an age of 24 ticks)
 )
 
-// Kind classifies keys that have not been read yet. Without it, a query result that is sure to be read would be scored
-// like any new row.
+// Kind classifies keys that have not been read yet. Without it, a cached query result that is sure to be read would be
+// scored like a new database row that may never be.
 type Kind uint8
 
 const (
@@ -76,7 +76,7 @@ type Cell uint16
 // New returns the state of a key that has no history.
 func New(now Tick) State { return State(now & tickMask) }
 
-// Unread reports whether the key's class is a Kind.
+// Unread reports whether the key has no recorded hits, so that its class is a Kind.
 func (s State) Unread() bool { return s>>classShift < rewritten }
 
 // Rewritten reports whether the key was written after an infrequent read, and has had no hit since.
@@ -85,7 +85,8 @@ func (s State) Rewritten() bool { return s>>classShift == rewritten }
 // As returns the state of an unread key with its class set to kind.
 func (s State) As(kind Kind) State { return s&(readsMask|tickMask) | State(kind)<<classShift }
 
-// Hits returns the number of ticks in which the key was hit, up to maxHits.
+// Hits returns the key's hit count, which is at most maxHits. Hit raises it at most once per tick, and Written may
+// lower it.
 func (s State) Hits() int { return int((max(s, noHit) - noHit) / oneHit) }
 
 // Age returns the number of ticks since the key's last access.
@@ -132,8 +133,8 @@ func (s State) Reread() bool { return s&readsMask >= 2*oneRead }
 // JustWritten reports whether the key was written in this tick, and has not been hit since.
 func (s State) JustWritten(now Tick) bool { return s.Age(now) == 0 && s&readsMask == 0 }
 
-// Capped returns the state with its age clamped to maxAge. The key's owner calls it once every SweepTicks, because
-// otherwise an old key would look new when its tick bits wrap around.
+// Capped returns the state with its age clamped to maxAge. The caller must apply it to each key about once every
+// SweepTicks, because otherwise an old key would look new when its tick bits wrap around.
 func (s State) Capped(now Tick) State {
 	if s.Age(now) <= maxAge {
 		return s

@@ -1,14 +1,15 @@
 package lhd
 
 const (
-	// memorySteps is the number of steps that it takes a Turnover to count one full memory's worth of bytes.
+	// A Turnover counts written bytes in steps of 1/memorySteps of the memory.
 	memorySteps = 128
-	// spareSteps is a margin for the step in progress, for bytes that owners (shard actors) report late, and for
-	// evictions that have freed more than writes have used so far.
+	// marginSteps lengthens every protection. It allows for the step in progress, for bytes that owners (shard actors)
+	// report late, and for evictions that have freed more than writes have used so far.
 	spareSteps = 3
-	// growthSteps limits how much growth is counted in one tick.
+	// growthSteps limits how many steps the cache's growth can add in one tick.
 	growthSteps = 8
-	// Growth of loadedSteps or more in one tick is not counted at all, because those keys predate the policy.
+	// Growth of loadedSteps or more in one tick is not counted at all. It comes from keys that existed before the
+	// policy took effect, not from new writes.
 	loadedSteps = memorySteps / 4
 
 	// The progress from hits is halved for every halvingTicks ticks that it takes to write a quarter of the memory, up
@@ -35,8 +36,8 @@ type Turnover struct {
 // before reporting them.
 func StepBytes(memory int64) int64 { return max(1, memory/memorySteps) }
 
-// Count adds the bytes that the cache has evicted since the last call. used is how much of memory its keys now use. It
-// reports whether a step has ended.
+// Count adds the bytes that the cache has evicted since the last call, and reports whether a step has ended. The keys
+// currently occupy used bytes, and memory is their limit.
 func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	step := StepBytes(memory)
 	// Keys are also evicted because of a lower limit or for client buffers. Those bytes count only when other keys
@@ -73,9 +74,9 @@ func (t *Turnover) StepAges(now Tick) []uint16 {
 	return ages
 }
 
-// Adopt replaces the recorded steps with another cache's StepAges, and ignores growth up to used bytes. For a step that
-// both caches know, it keeps the higher age, so that the protection lasts long enough for the keys of both. With no
-// ages, all keys are protected, as in a new cache.
+// Adopt replaces the recorded steps with another cache's StepAges. The used bytes that keys already occupy will not
+// count as growth. For a step that both caches know, Adopt keeps the higher age, so that the protection lasts long
+// enough for the keys of both. With no ages, all keys are protected, as in a new cache.
 func (t *Turnover) Adopt(ages []uint16, used int64, now Tick) {
 	own := t.StepAges(now)
 	t.steps, t.bytes, t.peak = int64(min(len(ages), len(t.ended))), 0, max(t.peak, used)
