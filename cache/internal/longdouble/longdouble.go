@@ -213,7 +213,9 @@ func appendPlaces(dst []byte, f *big.Float) []byte {
 
 	// The scaled fraction has up to 121 bits. The bits above shift are the digits, and the rest determine the rounding.
 	high, low := bits.Mul64(mantissa-whole<<shift, scale)
-	var digits, rest, behind uint64 // the top bit of rest is worth half a unit in the last place
+	// rest holds the next 64 bits after the digits, so its top bit is worth half a unit in the last place. sticky holds
+	// any bits after those.
+	var digits, rest, behind uint64
 	if shift < 64 {
 		digits, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
 	} else {
@@ -227,7 +229,7 @@ func appendPlaces(dst []byte, f *big.Float) []byte {
 	}
 	dst = strconv.AppendUint(dst, whole+digits/scale, 10)
 	point := len(dst)
-	dst = strconv.AppendUint(dst, scale+digits%scale, 10) // the point replaces the leading 1
+	dst = strconv.AppendUint(dst, scale+digits%scale, 10) // adding scale keeps leading zeros; the point replaces its 1
 	dst[point] = '.'
 	return dst
 }
