@@ -69,7 +69,7 @@ func AppendHelp(r *resp.Reply, container string, lines ...string) {
 	r.Simple("    Print this help.")
 }
 
-// AppendIntField appends a name and a number to a map.
+// AppendIntField appends a name and a number to a map reply.
 func AppendIntField[N int | int64 | uint32](r *resp.Reply, name string, n N) {
 	r.BulkString(name)
 	r.Int(int64(n))

@@ -19,7 +19,8 @@ type Request struct {
 	Bloom BloomDefaults // the same on all replicas
 }
 
-// BloomDefaults mirrors cache.BloomDefaults.
+// BloomDefaults holds the parameters for Bloom filters that are created without options. It must have the same fields
+// as cache.BloomDefaults.
 type BloomDefaults struct {
 	Rate     float64
 	Capacity int64
@@ -35,17 +36,19 @@ type Keyspace interface {
 	// making the change.
 	Event(key int, name string)
 
-	// Pause reports work done, and yields to other calls if this call runs in slices and has used up a slice. One unit
-	// is the time to process one container element: about 50 ns, or parsing 16 bytes of text. A slice is 4,000 units.
+	// Pause reports work done, in units of the time to process one container element (about 50 ns). A long call runs in
+	// time slices of 4,000 units. When a slice is used up, Pause yields to other calls, unless this call has already
+	// changed a key.
 	Pause(work int)
 
 	// TakesLong reports whether a call that is about to do slow work should run in slices instead. If so, the command
 	// must return immediately, without making a change or replying, and it will be run again.
 	TakesLong() bool
 
-	// Takes claims working memory, and memory that the keys will keep, from the log entry's memory bound. The amounts
-	// must be the same on all replicas. If it returns false, the command must return without making a change, and its
-	// reply is replaced with an error. The command's definition must set Long or growth.
+	// Takes claims memory from the budget of the call's log entry: working bytes for temporary use, and kept bytes that
+	// stay in the keys. The amounts must be the same on all replicas. If Takes returns false, the command must return
+	// without making a change, and its reply is replaced with an error. The command's definition must set Long or
+	// growth.
 	Takes(working, kept int) bool
 
 	// Workspace returns working memory created by Type.NewWorkspace. Later calls reuse it, but never while this call is
@@ -95,7 +98,7 @@ type Value interface {
 	// Delete deletes the key.
 	Delete()
 
-	// Reply appends bytes [from, to) to the reply as a bulk string. A long range is not copied.
+	// Reply appends bytes [from, to) to the reply as a bulk string. It avoids copying a long range if it can.
 	Reply(from, to int)
 }
 

@@ -5,7 +5,7 @@ import (
 	"duva/resp"
 )
 
-// Containers is the keyspace interface for the commands of a type that has elements and its own kind.
+// Containers is the keyspace interface for the commands of a type whose values have elements, such as streams.
 type Containers interface {
 	// Key returns a key's name.
 	Key(key int) []byte
@@ -17,8 +17,8 @@ type Containers interface {
 	// Peek is like Read, but doesn't update any counters.
 	Peek(key int) *types.Container
 
-	// Write is like Read, for a command that will modify the container and then call Close. If the key holds another
-	// type, Write appends an error to the reply. Only one container can be open for writing at a time.
+	// Write returns a key's container for a command that will modify it and then call Close. If the key holds another
+	// type, Write appends an error to the reply and returns nil. Only one container can be open for writing at a time.
 	Write(key int) *types.Container
 
 	// Close stores the container from Write, or deletes the key if the container is empty.
@@ -33,7 +33,7 @@ type Containers interface {
 	// Most returns the reply length at which the command should stop encoding elements and call Remain.
 	Most() int
 
-	// Remain defers the rest of a long reply to encode, which is later called with the container as it is now. encode
+	// Remain defers the rest of a long reply. The encode callback is called later, with the container as it is now. It
 	// must append elements until the reply is maxBytes long, and report whether it has appended the last one.
 	Remain(key int, v *types.Container, encode func(r *resp.Reply, v *types.Container, maxBytes int) (done bool))
 
@@ -52,7 +52,8 @@ type Change struct {
 // NoEvent is the Event for a Change that publishes no event.
 const NoEvent = "-"
 
-// Costs for Containers.Spend, in nanoseconds. The effect of log entries depends on these values.
+// Costs for Containers.Spend, in nanoseconds. They determine when a script exceeds its budget, so changing them changes
+// how existing log entries replay.
 const (
 	CopyWork    = 40    // per element copied in bulk
 	CombineWork = 125   // per set member in a union, intersection or difference

@@ -27,14 +27,14 @@
 //
 // # Replicas
 //
-// Each replica runs the same calls, so a command's effect must depend only on its arguments, its values, Call.Now and
-// Call.Seed. A read must not modify the value, and a command that fails must not change anything.
+// Each replica runs the same calls, so a command's effect must depend only on its values and its [Request]. A read
+// must not modify the value, and a command that fails must not change anything.
 //
 // # Long commands
 //
-// If the command's definition sets Long, a call runs in slices when an argument or its values of a Parsed type are at
-// least 256 KiB, or when it has thousands of arguments. Other calls run while it is in [Keyspace.Pause]. The command
-// should read and compute first and change its keys last, because Pause does nothing after the first change. If another
-// call changes one of its keys before then, Pause does not return, and the command is rerun without pausing. It must
-// therefore keep no state outside its call.
+// If the command's definition sets Long, a large call may run in time slices. A call is large if it has an argument of
+// 256 KiB, thousands of arguments, or about 256 KiB of values of a Parsed type. Other calls run while it is in
+// [Keyspace.Pause]. The command should read and compute first and change its keys last, because Pause no longer yields
+// after the first change. If another call changes one of its keys before then, Pause does not return, and the command
+// is rerun without pausing. It must therefore keep no state outside its call.
 package module

@@ -14,7 +14,8 @@ type Type struct {
 	Name    string // shown by TYPE and stored in dumps; nine characters from A-Z, a-z, 0-9, - and _
 	Version int    // encoding version of the fields that Save writes; at most 1023
 
-	// Parsed means that commands read the whole value. A Long command then runs in slices if its values are long.
+	// Parsed means that commands read the whole value. A large value is then a reason for a command whose definition
+	// sets Long to run in time slices.
 	Parsed bool
 
 	// NewWorkspace creates the memory for Keyspace.Workspace. It may be nil if the commands don't use that.
@@ -77,7 +78,7 @@ func (w *Writer) Bytes(b []byte) {
 type Reader struct {
 	Version int // encoding version of the fields
 
-	// Pause is Keyspace.Pause for a RESTORE that runs in slices. Otherwise it is nil.
+	// Pause reports work done, like Keyspace.Pause. It is nil unless this is a RESTORE that runs in time slices.
 	Pause func(work int)
 
 	fields []rdb.ModuleField
