@@ -13,9 +13,10 @@
 //   - an allowance for each command, which is enough to decode and encode one block
 //   - an allowance for each byte of the requests and replies
 //
-// All times are one thread's CPU time, taking the best of several rounds. The allowances are multiples of the time that
-// a fixed computation takes in the same round, so a slow or busy machine gives the same results.
+// All times are one thread's CPU time, and a row fails only if it exceeds its limit in each of several rounds. The
+// allowances are multiples of the time that a fixed computation takes in the same round, so a slow or busy machine
+// gives the same results.
 //
-// Every server command needs either a row or a stated exemption, unless it has no keys and does not run in a shard.
-// Search queries are therefore not measured here.
+// A command that has keys or runs in a shard needs either a row or a stated exemption, except for HELP subcommands.
+// Search queries do neither, so they are not measured here.
 package perfcliffs
