@@ -26,7 +26,7 @@ func fixedArctan(factor, n int64) *big.Int {
 	return total
 }
 
-// reduceHuge does the argument reduction of the function angle, for a finite x whose magnitude is at least hugeAngle.
+// reduceHuge implements reduceAngle for a finite x whose magnitude is at least hugeAngle.
 func reduceHuge(x float64) (r, low float64, quarter int) {
 	fraction, exponent := math.Frexp(x)
 	fixed := new(big.Int).Lsh(big.NewInt(int64(math.Ldexp(fraction, 53))), uint(fractionBits+exponent-53))

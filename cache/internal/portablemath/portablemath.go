@@ -39,7 +39,7 @@ func Log(x float64) float64 {
 	if m < math.Sqrt2/2 {
 		m, e = 2*m, e-1
 	}
-	// ln m = 2 (s + s^3/3 + s^5/5 + ...) with s = (m-1)/(m+1), up to 0.18
+	// ln m = 2 (s + s^3/3 + s^5/5 + ...), where s = (m-1)/(m+1) and |s| < 0.18
 	s := (m - 1) / (m + 1)
 	square := float64(s * s)
 	sum := 0.0

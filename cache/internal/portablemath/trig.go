@@ -3,9 +3,10 @@ package portablemath
 import "math"
 
 // The functions in this file use double-double arithmetic. A number is a pair of float64s, in which the second holds
-// the bits that do not fit in the first. Results therefore have about 70 correct bits before they are rounded to 53. On
-// some CPUs the compiler fuses a product and a sum unless the product is explicitly converted to float64. math.FMA
-// gives the same result everywhere.
+// the bits that do not fit in the first. Results therefore have about 70 correct bits before they are rounded to 53.
+//
+// The float64 conversions around products stop the compiler from fusing them with a sum, which it does only on some
+// CPUs. An explicit math.FMA gives the same result everywhere.
 
 // knots holds the sine and cosine of k/32, each as a pair. The last knot is just past π/4.
 var knots = [...]struct{ sin, sinLow, cos, cosLow float64 }{
@@ -105,8 +106,7 @@ func rotate(a, aLow, b, bLow, r, s, h, c float64) (sum, low float64) {
 	return add(sum, low+(pLow+qLow)+(low1+low2))
 }
 
-// angle performs argument reduction. It returns x minus the nearest multiple of π/2 as a pair, and that multiple modulo
-// 4.
+// reduceAngle returns x minus the nearest multiple of π/2 as a pair, and that multiple modulo 4.
 func angle(x float64) (r, low float64, quarter int) {
 	if -math.Pi/4 <= x && x <= math.Pi/4 {
 		return x, 0, 0
@@ -189,13 +189,13 @@ func Acos(x float64) float64 {
 	return a
 }
 
-// complement returns halves·π/2 minus the smaller pair (a, aLow). halves is 1 or 2.
+// complement returns halves·π/2 - (a, aLow) as a pair. The factor must be 1 or 2, and the result must not be negative.
 func complement(halves, a, aLow float64) (rest, low float64) {
 	rest, low = add(float64(halves*halfPi), -a)
 	return add(rest, low+(float64(halves*halfPiLow)-aLow))
 }
 
-// nearOne returns the arccosine of x as a pair, for x from 0.5 to 1. It computes 2·asin(sqrt((1-x)/2)).
+// acosNearOne returns the arccosine of x as a pair, for x from 0.5 to 1. It computes 2·asin(sqrt((1-x)/2)).
 func nearOne(x float64) (a, aLow float64) {
 	square := (1 - x) / 2
 	root := math.Sqrt(square)
@@ -207,7 +207,7 @@ func nearOne(x float64) (a, aLow float64) {
 	return 2 * a, 2 * aLow
 }
 
-// arc returns the arcsine of the pair (x, low) as a pair, for x up to 0.5.
+// asinPair returns the arcsine of the pair (x, low) as a pair, for x up to 0.5.
 func arc(x, low float64) (y, yLow float64) {
 	square := float64(x * x)
 	if x < 1./64 {
