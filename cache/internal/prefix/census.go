@@ -15,7 +15,7 @@ const (
 	keptRounds = 1000
 )
 
-// Census holds statistics for each prefix. Its samples come from several owners of keys.
+// Census holds statistics for each prefix. Each owner (shard actor) supplies a sample of its own keys.
 type Census struct {
 	owners   []ownerSample
 	table    *Table
@@ -42,8 +42,8 @@ func NewCensus(owners int) *Census {
 	return &Census{owners: make([]ownerSample, owners), classes: make([]class, 1)}
 }
 
-// Renew replaces an owner's sample with the key names that fill adds. It also takes up to the given number of names
-// from events, in order to find prefixes whose keys are missing or short-lived.
+// Renew replaces an owner's sample with the key names that the fill callback adds. It also takes up to the given number
+// of names from events other than hits, in order to find prefixes whose keys are missing or short-lived.
 func (c *Census) Renew(owner int, fill func(*Sample[Size]), events *Sample[Counts], names int) {
 	own := &c.owners[owner]
 	own.Reset()
@@ -119,7 +119,7 @@ func (c *Census) learn() {
 	}
 }
 
-// sharing returns how many of the sorted names start with prefix.
+// countWithPrefix returns how many of the sorted names start with prefix.
 func sharing(names [][]byte, prefix string) (n int) {
 	start := []byte(prefix)
 	first, _ := slices.BinarySearchFunc(names, start, bytes.Compare)
@@ -129,8 +129,9 @@ func sharing(names [][]byte, prefix string) (n int) {
 	return n
 }
 
-// setPrefixes replaces the table. When a class is dropped, its counts pass to the class that inherits its keys, unless
-// it was public.
+// setPrefixes rebuilds the table from the given prefixes, and from recently seen public ones that still fit. If a
+// public class is dropped, its counts are saved by retire. Any other dropped class passes its counts to the class that
+// inherits its keys.
 func (c *Census) setPrefixes(prefixes []string) {
 	old := c.classes
 	slices.SortStableFunc(old, func(a, b class) int { return a.absent - b.absent })

@@ -11,8 +11,8 @@ const (
 	minKeys = 4
 	// A prefix extends past an ID, such as a site number, only if there are no more than about fewIDs such IDs.
 	fewIDs = 16
-	// Names are treated as free text, such as search terms, if they continue with more than fewWords different words
-	// and many names match none of them.
+	// If a prefix has more than fewWords longer prefixes, but many of its keys match none of them, the names probably
+	// continue with free text, such as search terms.
 	fewWords = 8
 
 	wordDigits = 2 // maximum digits in a word, as in v12 or i18n
@@ -48,8 +48,8 @@ type group struct {
 	longer []*group
 }
 
-// divide finds the longer prefixes in a sorted subset of the group's keys. The subset differs from the group's other
-// keys at or before byte from.
+// divide finds the longer prefixes in a sorted subset of the group's keys. The offset in from is the position by which
+// the subset has diverged from the group's other keys.
 func (g *group) divide(keys [][]byte, from int) {
 	if len(keys) < minKeys {
 		return
@@ -83,7 +83,8 @@ func sharedBytes(a, b []byte) (n int) {
 	return n
 }
 
-// prefixEnd returns the end of the last word in the keys' shared bytes, including its separator.
+// prefixEnd returns the end of the last word in the bytes that the keys share, including any separator after it. It
+// returns 0 if there is no such word past the offset in from.
 func prefixEnd(keys [][]byte, from, shared int) int {
 	name := keys[0][:shared]
 	start := tokenStart(name, shared)
@@ -91,8 +92,9 @@ func prefixEnd(keys [][]byte, from, shared int) int {
 	for end < shared && isLetter(name[end]) {
 		end++
 	}
-	// No separator follows these letters, so they could be the start of an ID. But IDs diverge again at every byte, and
-	// it is very rare for many of them to continue with a digit.
+	// No separator follows these letters, so they could be the start of a random ID instead of a word. Accept them if
+	// the keys share several bytes in a row, where IDs would have diverged. Also accept them if many keys all continue
+	// with a digit, which is very unlikely for IDs.
 	numbered := len(keys) >= 2*fewIDs && digitAt(keys[0], end) && digitAt(keys[len(keys)-1], end)
 	if end-start >= 3 && end-from >= 2 || end > start && numbered {
 		return end
@@ -149,8 +151,9 @@ type candidate struct {
 	rank float64
 }
 
-// collect appends the group's prefixes. Its longer prefixes split its share of the table equally, so that a kind of key
-// with many subdivisions doesn't displace a small sibling. all is the sample size.
+// collect appends the candidates for this group and its longer prefixes. A candidate's rank is the group's share of the
+// table plus its fraction of the sample. The longer prefixes split the group's share equally, so that a kind of key
+// with many subdivisions doesn't displace a small sibling.
 func (g *group) collect(found []candidate, share float64, all int) []candidate {
 	if len(g.longer) > fewWords && g.ownKeys() > g.keys/4 {
 		g.longer = slices.DeleteFunc(g.longer, func(l *group) bool {

@@ -27,7 +27,8 @@ func (t *Table) pattern(class int, key []byte) pattern {
 		for ; i < len(rest) && byteKinds[rest[i]] != 0; i++ {
 			kinds |= byteKinds[rest[i]]
 		}
-		if kinds&^hexLetter == otherLetter { // ignore tokens with only hex letters, which may be part of a UUID
+		// A token is a word if it has no digits and at least one non-hex letter. Others may be part of an ID.
+		if kinds&^hexLetter == otherLetter {
 			for _, b := range rest[start:i] {
 				words = (words ^ uint32(b)) * prime
 			}

@@ -16,8 +16,9 @@ type Row struct {
 	Figures
 }
 
-// Rows returns Rest and the prefixes that many keys share, largest first by bytes. It omits empty rows. A prefix's
-// Counts never decrease, because monitoring systems would interpret that as a restart.
+// Rows returns Rest and the public prefixes (those that many keys share), largest first by bytes. It omits empty rows.
+// Monitoring systems interpret a falling counter as a restart, so a row's Counts decrease only after ResetCounts or at
+// the maxRetired limit.
 func (c *Census) Rows() []Row { return c.RowsFor(func(string) bool { return true }) }
 
 // RowsFor is like Rows, for a user who may see only some prefixes. The others are included in Rest.
@@ -31,7 +32,7 @@ func (c *Census) RowsFor(visible func(prefix string) bool) []Row {
 			all = append(all, row)
 		}
 	}
-	// If the order varied, a floating-point sum could decrease in its last digit.
+	// Add the rows in a fixed order. Otherwise a floating-point sum could decrease in its last digit between calls.
 	slices.SortFunc(all, func(a, b Row) int { return cmp.Compare(a.Prefix, b.Prefix) })
 	rows := make([]Row, 1)
 	for _, row := range all {
@@ -48,7 +49,8 @@ func (c *Census) RowsFor(visible func(prefix string) bool) []Row {
 }
 
 // publicRows returns a row for each class. The row for a non-public class is empty, and its statistics are included in
-// a shorter prefix's row. Its counts move there permanently, because a user has then seen them there.
+// a shorter prefix's row. Its counts move there permanently, so that the shorter prefix's counts don't decrease if the
+// class becomes public later.
 func (c *Census) publicRows() []Row {
 	rows := make([]Row, len(c.classes))
 	for i := range c.classes {

@@ -9,7 +9,7 @@ type Figures struct {
 // Size holds statistics about the keys that currently exist.
 type Size struct {
 	Keys, Bytes    float64
-	EvictableBytes float64 // the part of Bytes that the policy may evict
+	EvictableBytes float64 // the part of Bytes that the eviction policy may evict
 	SavedBytes     float64 // memory saved by compression
 }
 
@@ -69,7 +69,7 @@ func (s *Sample[F]) all(visit func(name []byte, figures F) bool) {
 	}
 }
 
-// longestGap limits the mean number of events per event that a Pace samples.
+// maxGap limits a Pace's mean gap, which is the number of events that it skips between two samples.
 const longestGap = 256
 
 // Pace is an adaptive sampler for a stream of events. It samples every event while they are rare, and progressively
@@ -98,5 +98,5 @@ func (p *Pace) Take(calls int) (events int64) {
 	return events
 }
 
-// Relax halves the gaps. The owner calls it at regular intervals.
+// Relax halves the mean gap. The caller should call it at regular intervals.
 func (p *Pace) Relax() { p.taken /= 2 }

@@ -59,7 +59,7 @@ func (s *Smallness) ratePatterns(c *Census, memory int64) {
 	var order []pattern
 	for _, p := range c.patterns.sorted() {
 		s.patterns[p] = 0
-		// A prefix's main pattern was already rated along with the prefix.
+		// Skip a pattern that has at least half of its prefix's bytes, because the prefix's own rating covers it.
 		if s.degrees[p.class] < 1 && 2*c.patterns[p].bytes < c.classes[p.class].EvictableBytes {
 			order = append(order, p)
 		}

@@ -8,8 +8,8 @@ import (
 const (
 	// Rest is the class of the keys that have none of the prefixes. Its name is empty.
 	Rest = 0
-	// MaxClasses limits the number of classes in a Table. Keys with any further prefix belong to a shorter prefix, or
-	// to Rest.
+	// MaxClasses limits the number of classes in a Table, including Rest. If a prefix doesn't fit, its keys fall into
+	// the class of a shorter prefix, or into Rest.
 	MaxClasses = 48
 	// MaxBytes limits the length of a prefix. Learn ignores the rest of a name.
 	MaxBytes = 128
