@@ -8,13 +8,13 @@
 //	SPOP s              SREM s b
 //	EVAL ...            MULTI, the effects of its commands, EXEC
 //
-// The replica mirrors all stored items, including expired ones, because it treats them as live when it runs its
-// master's commands. So a write that replaces an expired item is sent as the new value.
+// The replica keeps expired items until its master deletes them, and treats them as live when it runs the master's
+// commands. So a write that replaces an expired item is sent as the new value.
 //
 // # Design
 //
-// Only commands that Redis and Valkey have in common are used, so one stream serves both. A hash with field TTLs is
-// never sent with RESTORE, because their payload formats differ.
+// One stream serves both Redis and Valkey, so it uses commands that they have in common wherever possible. The Sink is
+// told about the exceptions. A hash with field TTLs is never sent with RESTORE, because their payload formats differ.
 //
 // A write command that doesn't specify a Form is sent as the values of its keys. That is always correct, so a new
 // command only needs a Form if its values can be large.

@@ -8,7 +8,7 @@ const (
 	Values      Form = iota // SET, RESTORE or DEL for each changed key
 	Itself                  // the command itself, unchanged
 	Databases               // like Itself, for a command that changes whole databases
-	Set                     // Itself if there are no options, otherwise Values
+	Set                     // for SET: sent as Itself without options, and as Values with them
 	Deadline                // PEXPIREAT, PERSIST or DEL
 	Pop                     // see Writer.Pop
 	Members                 // SREM of the members in the reply

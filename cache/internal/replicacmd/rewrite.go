@@ -24,7 +24,7 @@ func (w *Writer) Pop(name string, args [][]byte, key []byte) {
 	}
 }
 
-// popMany handles the arguments "numkeys key ... end [COUNT count]".
+// popMany handles the arguments "numkeys key ... LEFT|RIGHT|MIN|MAX [COUNT count]".
 func (w *Writer) popMany(args [][]byte, key []byte) {
 	keys, _ := resp.ParseInt(args[0])
 	options, name := args[1+keys:], "zpopmax"

@@ -7,7 +7,7 @@ import (
 	"duva/resp"
 )
 
-// Sink receives the effects from all of a keyspace's owners, which call it concurrently.
+// Sink receives the commands from all of a keyspace's shard actors, which call it concurrently.
 type Sink interface {
 	// Append copies a sequence of complete commands and transactions, which starts and ends in database 0.
 	Append(commands []byte)
@@ -15,7 +15,7 @@ type Sink interface {
 	UseDatabase(db int)
 	// UseModules records that the next commands write a value for which Redis needs a module.
 	UseModules()
-	// UseExtendedStreams records a write by XNACK or XADD IDMP, and reports whether the replicas support those.
+	// UseExtendedStreams records a write by XNACK or XADD IDMP, and reports whether it may be sent to the replicas.
 	UseExtendedStreams() bool
 	// UseFieldTTLs records that a hash field is getting a TTL, and reports whether the command needs guardedExpiry.
 	UseFieldTTLs() (guarded bool)
@@ -31,7 +31,8 @@ const (
 	keptBytes  = 256 << 10 // a larger buffer is dropped after use
 )
 
-// Writer collects commands in units. A unit with several commands becomes a transaction.
+// Writer collects commands in units. A unit holds the effects of one client command, script or transaction. If it has
+// several commands, it is wrapped in MULTI and EXEC.
 type Writer struct {
 	Sink Sink
 	DB   int // the database for the next commands
@@ -115,7 +116,7 @@ func (w *Writer) EndUnit() {
 func (w *Writer) seal() {
 	if w.commands > 1 {
 		w.buf = append(slices.Insert(w.buf, w.unit, []byte(multi)...), exec...)
-	} else if w.emptied { // only outside a transaction, which a replica may discard
+	} else if w.emptied { // a FLUSHALL inside MULTI doesn't count, because a replica may discard it
 		w.Sink.ForgetKeys()
 		w.Sink.UseDatabase(w.selected)
 	}
