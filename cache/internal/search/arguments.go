@@ -117,7 +117,7 @@ func (a *arguments) list(option string, hi int) [][]byte {
 	return list
 }
 
-// within calls parse repeatedly until it has consumed list. Each call must consume at least one argument.
+// within calls parse repeatedly until all of the given arguments are consumed. Each call must consume at least one.
 func (a *arguments) within(list [][]byte, parse func(*arguments)) {
 	inner := arguments{rest: list}
 	for inner.more() {

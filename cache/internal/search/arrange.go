@@ -7,8 +7,8 @@ import (
 )
 
 // arrangement tracks the last SORTBY and the last LIMIT since the previous GROUPBY. As in Redis, the two act as a
-// single step regardless of their order: it sorts all rows and then selects the page. The last count given, whether by
-// LIMIT or by MAX, overrides any earlier one.
+// single step regardless of their order: it sorts all rows and then selects the page. A later count, given by LIMIT or
+// by MAX, normally overrides an earlier one.
 type arrangement struct {
 	sort    *aggregate.Sort
 	page    *aggregate.Limit

@@ -23,7 +23,7 @@ func (s bitset) remove(doc uint32) bool {
 	return had
 }
 
-// firstAbsent returns the lowest number that is not in the set. All numbers below from must be in it.
+// firstAbsent returns the lowest number that is not in the set. The set must contain every number less than start.
 func (s bitset) firstAbsent(from uint32) uint32 {
 	for i := int(from / 64); i < len(s); i++ {
 		if absent := ^s[i]; absent != 0 {

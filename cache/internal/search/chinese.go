@@ -8,7 +8,7 @@ import (
 
 // Chinese has no spaces between words. In an index with LANGUAGE chinese, each character is therefore treated as a
 // word, and a query word becomes a phrase of its characters. Single characters are too common to select candidates, so
-// the trees also index each pair of adjacent characters (bigram). This approach needs no dictionary.
+// each pair of adjacent characters (bigram) is indexed too. This approach needs no dictionary.
 //
 //	text     Redis很好，欢迎
 //	record   redis 很 好 (gap) 欢 迎
@@ -55,7 +55,7 @@ func appendChinese(dst, words []byte) []byte {
 	return dst
 }
 
-// pairKey returns the tree key for two consecutive words, or 0 unless both are Chinese characters in a Chinese index.
+// pairKey returns the index key for two consecutive words, or 0 unless both are Chinese characters in a Chinese index.
 func (d *Definition) pairKey(first, second []byte) uint64 {
 	if !d.isChinese() || !isHan(first) || !isHan(second) {
 		return 0

@@ -205,7 +205,7 @@ type vectorClause struct {
 	field  int
 	vector []float32
 	radius float32
-	effort int    // EF_RUNTIME
+	effort int    // how many candidates the search considers (EF_RUNTIME)
 	name   string // name of the distance in the reply; may be empty for a range
 }
 

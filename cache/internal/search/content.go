@@ -46,7 +46,7 @@ func (s *Search) postpones() bool {
 }
 
 func (s *Search) loadPostponed() {
-	for i := 0; i < min(len(s.result.hits), usualHits); i++ { // an error clears the hits
+	for i := 0; i < min(len(s.result.hits), usualHits); i++ { // the length may change: an error clears the hits
 		if h := &s.result.hits[i]; h.postponed {
 			h.postponed = false
 			s.load(h)
