@@ -9,17 +9,17 @@ import (
 
 // LHD makes two guarantees, whatever its model predicts. A key is kept until a quarter of the memory has been written
 // since its last access. A key with a small prefix (one that uses little memory) is kept until all of the memory has
-// been written, which is at least as long as under LRU. Protected keys are evicted only if a search finds no others,
-// and then in LRU order.
+// been written, which is at least as long as under LRU. Keys under either guarantee are called protected. They are
+// evicted only if a search finds no others, and then in LRU order.
 
 const (
 	// searchRounds limits how many rounds of samples a search draws while it finds only protected keys.
 	searchRounds = 8
-	// If searchRounds rounds find only protected keys, all keys are probably protected, so the next restedSearches
-	// searches draw only one round.
+	// If searchRounds rounds find only protected keys, all keys are probably protected. The next restedSearches
+	// searches then give up at the first round that finds no others.
 	restedSearches = 128
-	// carefulSearches is how many searches check every candidate's key name after a candidate was spared because of its
-	// prefix.
+	// carefulSearches is how many searches check the prefix of every promising candidate, once a candidate has turned
+	// out to be protected by its prefix.
 	carefulSearches = 4
 )
 
@@ -31,8 +31,8 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 	defer l.replaceCollections()
 	for round := 1; ; round++ {
 		l.st.drawSamples(&r, &budget, seed, now)
-		// Reading a key name costs a CPU cache miss, so while small prefixes are rare, only the winners' names are
-		// checked.
+		// Checking a prefix costs a CPU cache miss. So unless this is a careful search, check only the best candidates,
+		// and start over if one of them is protected by its prefix.
 		if l.careful == 0 && slices.ContainsFunc(found.best[:found.n], l.spares) {
 			found.n = 0
 			continue
@@ -111,7 +111,7 @@ func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]
 	state, tagged := l.state(s)
 	age := state.Age(l.shared.tick())
-	if !tagged { // as in rateGroup
+	if !tagged { // as in rateGroup, assume that it was accessed just before LHD was enabled
 		age = uint32(l.shared.tick())
 	}
 	if c.protected() || c.score == expiredScore || age >= l.shared.protection[lhd.Grades-1].Load() {

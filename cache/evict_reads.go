@@ -10,12 +10,12 @@ import (
 // Each replica sees all writes, but only its own reads. Replicas that serve reads therefore send each other lists of
 // the keys that were read:
 //
-//	| database (varint) | length of key (varint) | LFU counter, or 0 (1) | key | ...
+//	| database (varint) | length of key (varint) | counter (one byte) | key | ...
 //
 // An item's clock bits show whether a read needs to be reported, so no separate table is needed for deduplication.
-// Under LRU, the list has the first read of each key since the last list. Under LFU, it has each read that changes the
-// counter or its minute. Under LHD, it has each read that changes the state, and each miss on an evicted key, with
-// missedRead as the counter.
+// Under LRU, the list has the first read of each key since the last list, with a counter of 0. Under LFU, it has each
+// read that changes the key's LFU counter or its minute, with the new counter. Under LHD, it has each read that changes
+// the key's state, with a counter of 0, and each miss on an evicted key, with missedRead as the counter.
 
 // missedRead is the counter value that marks a miss. It is too low to affect a replica that uses LFU. A replica that
 // uses LRU treats it as a hit.
@@ -26,7 +26,8 @@ type readList struct {
 	bytes []byte // reads beyond the capacity are dropped; the hottest keys tend to come first
 	since uint32 // the LRU timestamp at which the list was started
 
-	// Under LHD, the first hit in the previous list and in this one. Other replicas may not have received them yet.
+	// Under LHD, the first hit in the previous list and in this one. Other replicas may not have received either list
+	// yet.
 	earlierHit, firstHit listedHit
 }
 
@@ -38,9 +39,9 @@ type listedHit struct {
 
 const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // maximum size of an entry, excluding its key
 
-// TakeReads returns the list of reads since the previous call, for other replicas to pass to HearReads. The next list
-// is built in the capacity of next, and a nil next stops the recording. The Space must have a single owner (shard
-// actor).
+// TakeReads returns the list of reads since the previous call, for other replicas to pass to HearReads. The argument
+// next is the buffer for the following list, and its capacity limits that list's size. A nil buffer stops the
+// recording. The Space must have a single owner (shard actor).
 func (s *Space) TakeReads(now Millis, next []byte) (list []byte) {
 	st := s.stores[0]
 	list, st.reads = st.reads.bytes, readList{bytes: next[:0], since: st.stamp(now), earlierHit: st.reads.firstHit}
@@ -60,7 +61,8 @@ func (it item) lookAlone(c *Call, key []byte) {
 	case st.lfu:
 		counter = byte(after)
 	case st.lhd != nil:
-		if !list.firstHit.exists { // the hit itself may have advanced the tick
+		// The hit itself may have advanced the clock, so take the hit's tick from the item's state.
+		if !list.firstHit.exists {
 			now := st.lhd.shared.tick()
 			list.firstHit = listedHit{now - lhd.Tick(lhd.State(after).Age(now)), true}
 		}

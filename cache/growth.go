@@ -6,11 +6,11 @@ import (
 )
 
 // Growth is an estimate, made before a call runs, of how many bytes of memory it will add. The zero value means that
-// the call needs no memory.
+// the call needs no memory, or has already been admitted.
 type Growth struct {
 	Brings int64 // size of the arguments as the cache stores them
 	Most   int64 // upper bound, including values built from other keys and padding up to an offset
-	Value  int64 // minimum length of a value that the call pads
+	Value  int64 // the offset up to which a string is padded, or the bytes that a module command adds
 
 	Copies  bool // the call builds a value from other keys, so it may also copy what earlier calls add
 	Unknown bool // Most is not a true upper bound; see Command.GrowthUnknown
@@ -29,8 +29,8 @@ func (s *Space) Growth(c *Call) (g Growth) {
 	if script {
 		stored = 3 // skip the script's source and the number of keys
 	}
-	// Besides calls that need no memory, skip those that were already admitted: a call that is running in slices, and
-	// one that its origin has answered.
+	// Besides calls that need no memory, skip those that were already admitted: a job (a long call that is running in
+	// slices), and a call that its key's origin has answered.
 	if !script && cmd.Flags&DenyOOM == 0 || c.Job != nil || c.Answered() {
 		return g
 	}
@@ -105,7 +105,7 @@ func (c *Command) GrowthUnknown() bool {
 		(c.Handler != nil || c.facts().Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
 }
 
-// pads adds to g the zero bytes that the call needs to extend its string to offset.
+// addPadding adds to g the zero bytes that the call needs to extend its string to offset.
 func (s *Space) pads(c *Call, offset int64, g *Growth) {
 	if g.Value = max(0, offset); offset <= 0 || offset > maxStringBytes {
 		return // the call pads nothing, or will fail
@@ -132,7 +132,7 @@ func fieldsReach(args [][]byte) (maxOffset int64) {
 	return maxOffset
 }
 
-// roughly estimates the memory of an item's value in constant time.
+// roughValueBytes estimates the memory of an item's value in constant time.
 func (it item) roughly() int64 {
 	if !it.hasElements() {
 		return int64(it.length())

@@ -1,8 +1,8 @@
 package cache
 
-// This file holds the script budgets for log entries below admittedLevel. Stored logs and replicas running earlier
-// releases depend on every decision that these budgets make, so they must never change. The logs in testdata/release
-// pin their behavior.
+// This file holds the memory budgets (see growth_limit.go) for scripts in log entries below admittedLevel. Stored logs
+// and replicas running earlier releases depend on every decision that these budgets make, so they must never change.
+// The logs in testdata/release pin their behavior.
 
 // frozenBudgets preallocates the budget for each level, so that running a script doesn't allocate one.
 type frozenBudgets struct {
@@ -75,7 +75,8 @@ func (b *level7Budget) padding(s *Space, c *Call) int64 {
 	switch {
 	case !b.measured && length <= hugeBytes:
 		return 0
-	case b.own.added+int64(len(c.Args[2])) <= smallRoom: // such small appends move a huge string only once
+	// The script has added so little that the string is unlikely to be reallocated more than once.
+	case b.own.added+int64(len(c.Args[2])) <= smallRoom:
 		return length
 	}
 	return 4 * length
@@ -95,7 +96,9 @@ func (b *level7Budget) allows(s *Space, now Millis, bytes int64) bool {
 // before measuring starts.
 type level8Budget struct {
 	level7Budget
-	full bool // no memory is left, so every write counts, even one that replaces as much data
+	// full is set if the keys are at their ceiling (see exhausted) or the entry is far over its bound. The script is
+	// then never measured, so it gets no credit for data that it replaces or removes.
+	full bool
 }
 
 func (b *level8Budget) begin(g *Gain, script *Call, bound Mebibytes) {
@@ -186,8 +189,8 @@ func (b *level9Budget) do(s *Space, c *Call, cost Cost) bool {
 	return fits
 }
 
-// returnedElement reports whether a call on a possible queue returned something other than a number, nil or an empty
-// list.
+// returnedElement reports whether a call on a possible queue seems to have returned an element. Integers, errors and
+// replies as short as nil, OK or an empty list don't count.
 func (c *Call) returnedElement() bool {
 	const queues = CategoryList | CategorySet | CategorySortedSet | CategoryStream
 	if len(c.Keys) == 0 || c.Cmd.Categories&queues == 0 {
@@ -196,8 +199,8 @@ func (c *Call) returnedElement() bool {
 	return c.Reply.HasParts() || c.Reply.Len() > len("$-1\r\n") && c.Reply.Buf[0] != ':' && c.Reply.Buf[0] != '-'
 }
 
-// Refuses reports whether a write must fail with OOM because the keys are at their ceiling. This applies only to
-// scripts in level 9 log entries.
+// Refuses reports whether a write must fail with OOM because the keys are at their ceiling or the entry is overdrawn.
+// This applies only to scripts in level 9 log entries; see level9Budget.
 func (g *Gain) Refuses(c *Call) bool {
 	return g.frozen.level9.refuses && !g.frozen.level9.wrote && c.produces()
 }

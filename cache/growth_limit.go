@@ -7,8 +7,8 @@ import (
 )
 
 // A command is logged before it runs. If it used more memory than the machine has, it would crash every replica, and
-// crash it again on every restart. So each log entry has a memory budget, called its bound (see Call.Bound). Anything
-// that can use more memory than its arguments is checked against the bound as it runs:
+// crash it again on every restart. So a log entry that might do so has a memory budget, called its bound (see
+// Call.Bound). Anything that can use more memory than its arguments is checked against the bound as it runs:
 //
 //	a command    claims each part of its result and working memory before it changes a key; see Call.takes
 //	a script     has a Gain, which counts its keys, its commands and its Lua values
@@ -26,7 +26,7 @@ import (
 const budgetLevel = 8
 
 const (
-	spareBytes = 16 << 20 // minimum Call.Spare; the server keeps this much in reserve
+	spareBytes = 16 << 20 // minimum for Call.Spare
 	indexBytes = 16       // working memory per member while a sorted set's index is being built
 )
 
@@ -88,8 +88,8 @@ func (c *Call) brings() (bytes int64) {
 	return bytes
 }
 
-// claim is the memory that a running command has claimed, in bytes. It only grows, so a command is rejected if and only
-// if its total work doesn't fit, no matter how it is split into slices.
+// claim is the memory that a running command has claimed, in bytes. It only grows, so whether a command is rejected
+// depends only on its total, and not on where the command pauses to let others run.
 type claim struct {
 	working int64 // freed when the command ends
 	kept    int64 // remains in the command's keys
@@ -134,7 +134,8 @@ func (c *Call) fits() bool { return c.Tally == nil || c.claim().fits() }
 
 // refuse writes the error reply for a command that exceeded its bound.
 func (c *Call) refuse() {
-	// A job that ran ahead of its transaction had only part of the bound, so make it run again in the transaction.
+	// A job (a long call that runs in slices) may start before its transaction, and then has only part of the bound.
+	// Make it run again inside the transaction.
 	if j := c.Job; j != nil && j.prepares {
 		j.changed.Store(true)
 	}
@@ -176,7 +177,8 @@ func (s *Space) needsValue(c *Call, k *Key, kept bool) bool {
 		return true
 	}
 	it, found := s.find(c, k)
-	if !found || !it.hasElements() { // copies of a long string share memory, but only until a restart
+	// Copies of a long string share memory, but only until a restart, so claim the full length.
+	if !found || !it.hasElements() {
 		return !found || take(it.length())
 	}
 	kind, row, v := it.kind().named(), it.row(), s.source(c, it)
@@ -215,9 +217,9 @@ type Tally struct {
 	claim    claim      // for the running command, unless that is a Job, which has its own claim
 	built    *builtKeys // may be nil
 	deleted  int64      // bytes that the current transaction deleted but that are not freed yet
-	spent    bool       // scripts have used a significant part of the bound
-	stopped  bool       // the current transaction exceeded the bound
-	overlong bool       // the last reply to a script exceeded its resp.Bounds
+	spent    bool       // a script ended with more than 1/8 of the bound used
+	stopped  bool       // a command exceeded the bound, so the rest of its transaction must not write
+	overlong bool       // a command's reply to the script was too long
 }
 
 // sums is the part of a Tally that a script needs to know about the calls before it.
@@ -233,16 +235,16 @@ type builtKeys struct{ bytes map[gainKey]int64 }
 
 const builtFrom = 256
 
-// Exceeded reports whether further scripts need a new bound, because this one has aborted a script or much of it is
-// used up.
+// Exceeded reports whether further scripts need a new bound. They do once a script has exceeded the current bound, or
+// once much of it is used up.
 func (t *Tally) Exceeded() bool { return t.exceeded || t.spent }
 
 const errStopped = "OOM command not allowed: an earlier command of the transaction has needed more than the free " +
 	"memory, so the later writes have not run"
 
 // limits returns an empty claim with the limits for the next command. Even if earlier commands have used up the bound,
-// a small command still gets a little room, because it may come from a different client. That ends when the entry is
-// minRoom over its bound.
+// the command still gets a little room, because it may come from a different client. That allowance ends once the
+// entry is minRoom over its bound.
 func (t *Tally) limits(c *Call) claim {
 	if c.Bound == 0 || c.Cmd.Handler != nil || !c.Amplifies() {
 		return claim{}
@@ -258,7 +260,8 @@ func (t *Tally) limits(c *Call) claim {
 }
 
 // begin is called before a command and before each of its slices, and reports whether the command may run. Once a write
-// in a transaction is rejected, the later writes don't run, because they might delete the sources of its result.
+// in a transaction has exceeded the bound, the later writes don't run, because they might delete the keys from which it
+// should have built its result.
 func (t *Tally) begin(s *Space, c *Call) bool {
 	if c.Marks&Scripted != 0 { // the script's Gain has set the limits
 		return true

@@ -18,8 +18,8 @@ const (
 	deleteSamples = 64
 	trimSamples   = 8
 
-	// Most queue and rate limiter scripts trim a key. With more room than tightRoom, sampling the key isn't worth the
-	// time.
+	// Most queue and rate limiter scripts trim a key. If a script may still add more than tightRoom bytes, sampling the
+	// key to credit what was trimmed isn't worth the time.
 	tightRoom = 256 << 20
 )
 
@@ -36,7 +36,8 @@ func (s *Space) sampledWeight(db int, k *Key, now Millis, samples int) int64 {
 	return int64(x.bytes + x.elements*gainPerElement)
 }
 
-// replaces returns the key that a command such as COPY overwrites, or nil.
+// replaces returns the key that a command such as COPY or SUNIONSTORE overwrites. For other commands it returns nil, or
+// just the first key, as for MSET and LMOVE.
 func (c *Call) replaces() *Key {
 	switch {
 	case len(c.Keys) < 2 || c.Cmd.Flags&(DenyOOM|Module) != DenyOOM:
@@ -47,8 +48,8 @@ func (c *Call) replaces() *Key {
 	return &c.Keys[len(c.Keys)-1]
 }
 
-// noteOld is called before a command. It records the values that the command will delete or replace as if this entry
-// had built them, so that their memory is credited back to the bound.
+// noteOld is called before a command. It records the large values that the command will delete or replace as if this
+// entry had built them, so that their memory is credited back to the bound.
 func (t *Tally) noteOld(s *Space, c *Call) {
 	note := func(db int, k *Key) {
 		if t.in(db, k) != 0 {
@@ -68,7 +69,8 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 	}
 }
 
-// oldFrom is the size of the smallest value that noteOld records, so that deleting an ordinary key doesn't allocate.
+// minNotedBytes is the size of the smallest value that noteOld records, so that deleting an ordinary key doesn't
+// allocate.
 const oldFrom = 16 << 10
 
 // beginNet is the part of begin that applies from netLevel on.
@@ -89,7 +91,8 @@ func (t *Tally) beginNet(s *Space, c *Call) {
 // takesOut reports whether the command removes data and returns or moves it, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }
 
-// deletedBy returns the size of the values that a call is about to delete.
+// deletedBy estimates the size of the values that a call is about to delete. If the call has several keys, values below
+// minNotedBytes are ignored.
 func (s *Space) deletedBy(c *Call) (bytes int64) {
 	if len(c.Keys) == 1 {
 		return s.sampledWeight(c.DB, &c.Keys[0], c.Now, deleteSamples)

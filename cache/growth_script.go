@@ -73,7 +73,7 @@ func (g *Gain) End(s *Space) {
 //  1. Every script is allowed to start, however full the server is.
 //  2. Its net growth must fit in its room. Moving data is therefore free, and so is storing its arguments.
 //  3. Its Lua values and its commands' working memory must fit in the rest of the room plus the spare memory.
-//  4. Excess growth aborts it only at a command that adds data, and before that command runs.
+//  4. Excess growth aborts it only at a command that adds data, and before that command changes anything.
 type scriptBudget struct {
 	scriptUsage
 
@@ -90,7 +90,7 @@ func (b *scriptBudget) begin(g *Gain, script *Call, bound Mebibytes) {
 	// Even the smallest room fits the arguments twice, because a queue may store a result both in the job and in an
 	// event.
 	switch {
-	case b.entryIsOverdrawn(): // a transaction may have thousands more scripts
+	case b.entryIsOverdrawn(): // a transaction may have thousands more scripts, so give each very little
 		b.overdrawn = true
 		b.shrinkRoom(tinyRoom + 2*b.arguments)
 	case reserveIsUsedUp: // retries of a runaway script must not use up the last of the memory
@@ -177,8 +177,8 @@ func (b *scriptBudget) padding(s *Space, c *Call) int64 {
 	if !c.Cmd.appends() {
 		return s.padding(c)
 	}
-	// APPEND claims one copy itself. The string is reallocated each time it grows by a quarter, and the abandoned
-	// copies add up to four times that growth.
+	// APPEND itself claims the memory for one reallocation, but not for the copies that earlier ones abandoned. The
+	// string is reallocated each time it grows by a quarter, so those copies add up to four times its growth.
 	length := int64(meter{space: s, call: c}.length(&c.Keys[0]))
 	return 4 * min(length, max(b.own.added, 0))
 }
@@ -265,15 +265,18 @@ func (b *scriptBudget) allows(s *Space, now Millis, bytes int64) bool {
 	b.measureLarge(s, now)
 	if b.own.added+bytes > b.room {
 		b.copied = b.mayCopy()
-	} else { // the script is just moving data; with a tiny room, we would remeasure a long queue every few jobs
+	} else {
+		// The estimate was too high, as it is for a script that moves data. Tolerate a larger error next time, or a
+		// script with little room would remeasure a long queue every few jobs.
 		b.tolerance = min(2*b.tolerance+smallRoom, unmeasuredBytes)
 	}
 	b.own.exceeded = b.own.added+bytes > b.room+b.copied
 	return !b.own.exceeded
 }
 
-// mayCopy returns how far the keys may exceed their room. A script may store everything that it has read before it
-// removes the source. Such a script still holds those values in Lua, unlike one that writes the same value endlessly.
+// mayCopy returns how far the keys may exceed their room, so that a script can store everything that it has read before
+// it removes the source. The allowance is limited to the size of the script's Lua values, which keeps it small for a
+// script that writes the same value endlessly.
 func (b *scriptBudget) mayCopy() int64 {
 	if b.read == 0 || b.gain.Held == nil {
 		return 0

@@ -1,11 +1,14 @@
 package cache
 
-// scriptUsage tracks the running script's memory, for the budgets of all feature levels.
+// scriptUsage tracks the memory that the running script adds to keys. The budgets of all feature levels use it.
+// growth_limit.go explains the terms bound, room and claim.
 //
-// Most scripts are too short to get near their bound, so their growth is only estimated. Once a script has done enough
-// work to have used a noticeable part of the bound, measuring starts: each key is measured before and after every
-// write. That would be too slow for a large container, so for those the command's length is added instead, until the
-// total is large enough to matter.
+// Most scripts are too short to get near their bound, so at first a script's growth is only estimated. Once it has done
+// enough work to have used a noticeable part of the bound, measuring starts: each key is measured before and after
+// every write.
+//
+// Measuring a large container that often would be too slow. Each write to one is instead assumed to add the length of
+// its arguments and reply, and the container is measured again only when these estimates become large enough to matter.
 type scriptUsage struct {
 	gain      *Gain
 	script    *Call
@@ -46,10 +49,10 @@ const (
 )
 
 const (
-	unmeasuredBytes = 2 << 20 // how much a script can add before measuring starts
+	unmeasuredBytes = 2 << 20 // scripts that can't have added more are usually not measured; see needsMeasuring
 	negligiblePart  = 32      // an error below 1/32 of the room isn't worth a measurement
 
-	gainElements   = 16 // containers with up to this many elements are measured on every write
+	gainElements   = 16 // containers with more elements, and all streams, count as large; see slowToWeigh
 	gainPerElement = 16 // overhead in bytes
 	gainPerKey     = 48 // overhead in bytes
 )
@@ -86,8 +89,8 @@ func (u *scriptUsage) addTo(t *Tally) {
 	t.built = nil // the script may have moved or deleted these keys
 }
 
-// prepareWrite charges the work that is known before a write runs, and removes it from cost. It reports whether the
-// write may replace its keys' values with new ones.
+// prepareWrite charges the work that is known before a write runs, and removes it from cost. The result is true for
+// writes that may store a whole new container, such as SUNIONSTORE, RESTORE and RENAME.
 func (u *scriptUsage) prepareWrite(s *Space, c *Call, cost *Cost) (builds bool) {
 	combinesKeys := cost.before != nil && len(c.Keys) > 1
 	if cost.before != nil {
@@ -116,8 +119,10 @@ func (u *scriptUsage) needsMeasuring(large bool) bool {
 	return u.own.uncounted > free && u.others.uncounted+u.own.uncounted > u.left()/negligiblePart
 }
 
-// runClaimed runs Space.DoScripted with a claim, and reports whether the claim fit. The command may exceed the room by
-// the bytes that it replaces. Unless strict is set, its arguments may also exceed the room; see mayStore.
+// runClaimed runs a script's command with Space.DoScripted, and reports whether the command stayed within its memory
+// limit. The command may add what is left of the script's room, plus the number of bytes given as replaced.
+//
+// If its arguments alone exceed what is left, the command runs only if strict is false and mayStore allows it.
 func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, strict bool) bool {
 	g, taken := u.gain, &u.own.claim
 	room := max(u.room-u.own.added, 0)
@@ -157,8 +162,8 @@ func (c *Call) needsNoClaim() bool {
 	return (c.Cmd.Has(Brief) || getsOneString) && !c.Amplifies()
 }
 
-// mayStore reports whether a command's arguments may exceed the room by the given number of bytes. Unless the excess is
-// small, it must fit alongside the Lua values that the arguments were copied from.
+// mayStore reports whether a command may store arguments that exceed the script's room by the given number of bytes. A
+// small excess is always allowed. A larger one must fit in the spare memory together with the script's Lua values.
 func (u *scriptUsage) mayStore(bytes int64) bool {
 	if bytes <= spareBytes+u.arguments {
 		return true
@@ -209,7 +214,8 @@ func (u *scriptUsage) measureLarge(s *Space, now Millis) {
 func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 	u.written = u.written[:0]
 	if c.Cmd.StoreAt != 0 && len(c.Keys) == 1 && !c.Below(realWorkLevel) {
-		return 0 // without STORE it changes nothing, and its cost wouldn't cover weighing the key
+		// A SORT or GEORADIUS without STORE changes nothing, so don't spend time on measuring its key.
+		return 0
 	}
 	var seen map[gainKey]bool
 	note := func(db int, k *Key) {
@@ -239,8 +245,7 @@ func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 	return sum
 }
 
-// after accounts for the changes to the keys that before recorded. builds says whether the call may have replaced their
-// values.
+// after accounts for the changes to the keys that the method before recorded. builds is the result of prepareWrite.
 func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
 	brought := int64(c.Reply.Len()) // include the reply, because it holds the element that LMOVE added
 	for _, arg := range c.Args[1:] {
@@ -264,7 +269,8 @@ func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
 			u.large = map[gainKey]int64{}
 		}
 		u.large[gainKey{w.db, string(w.key.Bytes)}] = size
-		if builds && c.Cmd.Flags&DenyOOM == 0 { // charge for weighing a renamed value
+		// A command such as RENAME is cheap, but its large value was just measured, so charge the script for that work.
+		if builds && c.Cmd.Flags&DenyOOM == 0 {
 			u.gain.Spend(Work(min(size/gainPerElement, renameWork)))
 		}
 	}

@@ -99,8 +99,8 @@ func countFields(v *types.Container, now Millis) int {
 	return living
 }
 
-// replyLiving implements hashPart.reply for an expiring hash. If the rest of a long reply is encoded later, it still
-// uses the call's time, because the reply header already contains the count.
+// replyLiving implements hashPart.reply for an expiring hash. If the rest of a long reply is encoded later, it includes
+// the fields that were live when the call ran, because the reply header already contains their count.
 func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
 	living, expired := v.AsExpiringHash().Count(c.Now)
 	s.examined(c, expired*compareWork)

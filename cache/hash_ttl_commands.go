@@ -7,7 +7,7 @@ import (
 	"duva/cache/types"
 )
 
-// This file has the commands that set and read the TTLs of hash fields.
+// This file has the commands that set and read the TTLs of hash fields, and HGETDEL.
 
 // Per-field reply codes.
 const (

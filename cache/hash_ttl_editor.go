@@ -1,12 +1,14 @@
 package cache
 
-// fieldEditor modifies individual fields in either kind of hash, and records them for keyspace events. It is slower
-// than the methods of types.Hash, so commands such as HSET use it only if needsEditor returns true.
+// fieldEditor modifies individual fields in either kind of hash (plain or expiring; see hash_ttl.go), and records them
+// for keyspace events. It is slower than the methods of types.Hash, so commands such as HSET use it only if needsEditor
+// returns true.
 //
 //	var e fieldEditor
 //	if !s.openFields(c, &e) { return }
-//	if a field will get a deadline && !e.allowDeadlines() { return }
-//	e.set(...), e.setDeadline(...), e.delete(...), e.note(...)
+//	if no field will get a deadline || e.allowDeadlines() {
+//		e.set(...), e.setDeadline(...), e.delete(...), e.note(...)
+//	}
 //	e.close()
 type fieldEditor struct {
 	opened
@@ -14,7 +16,7 @@ type fieldEditor struct {
 	c *Call
 
 	changes int
-	expired fieldEvent // expired fields that the call overwrote
+	expired fieldEvent // expired fields that the call overwrote or deleted
 	written fieldEvent // fields that got new values
 	last    fieldEvent // fields that were deleted or whose deadlines changed
 }
@@ -70,8 +72,8 @@ func (e *fieldEditor) deadlineOf(field []byte) (deadline Millis, ok bool) {
 }
 
 // allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet,
-// and must set a deadline afterwards. If it returns false, the hash is large and the command must return immediately:
-// it has either been rejected or will be rerun as a job.
+// and must set a deadline afterwards. If the result is false, the command must only close the editor and return,
+// because it has either been rejected for lack of memory or will be rerun as a job.
 func (e *fieldEditor) allowDeadlines() bool {
 	if e.c.bounded() && e.lacksDeadlines() && !e.needsConversion() {
 		return false
@@ -84,12 +86,12 @@ func (e *fieldEditor) allowDeadlines() bool {
 		return false
 	}
 	e.kind = kindExpiringHash
-	it, found := s.find(c, &c.Keys[0]) // a job may have paused
+	it, found := s.find(c, &c.Keys[0]) // the item may have moved while a job was paused
 	if !found {
 		e.AsExpiringHash()
 		return true
 	}
-	const part = 256 // fields
+	const part = 256 // fields copied between pauses
 	plain := s.source(c, it)
 	st.containers.beginIn(&e.Container, nil)
 	h := e.AsExpiringHash()
@@ -109,7 +111,9 @@ func (e *fieldEditor) allowDeadlines() bool {
 	return true
 }
 
-// lacksDeadlines reports whether the hash is plain, or would be plain on a replica that loaded it from a snapshot.
+// lacksDeadlines reports whether the hash is plain. If the call has a memory limit, an expiring hash with no deadlines
+// left also counts. Such a hash is plain on a replica that loaded it from a snapshot, and all replicas must claim the
+// same memory.
 func (e *fieldEditor) lacksDeadlines() bool {
 	if e.kind == KindHash || !e.c.bounded() {
 		return e.kind == KindHash
@@ -122,14 +126,15 @@ func (e *fieldEditor) lacksDeadlines() bool {
 	return first == 0
 }
 
-// needsConversion claims the memory needed to convert the hash, and reports whether the claim fits. It estimates that
-// from a sample of the fields to stay cheap, because a hash may lose and regain its only deadline over and over.
+// claimConversion claims the memory needed to convert the hash, and reports whether the claim fits. It only samples the
+// fields, because a hash may lose and regain its only deadline over and over.
 func (e *fieldEditor) needsConversion() bool {
 	it, found := e.s.find(e.c, &e.c.Keys[0])
 	if !found {
 		return true
 	}
-	const samples = 512 // covers all fields of a small hash, whose order depends on its kind
+	// Read all fields of a small hash, because their order depends on its kind, which may differ between replicas.
+	const samples = 512
 	x, _ := it.estimate(samples)
 	return e.c.needs(x.bytes+x.elements*elementBytes[KindHash], x.elements*deadlineBytes)
 }

@@ -5,12 +5,12 @@ package cache
 // take no memory until a field gets a deadline.
 
 const (
-	// sweptFields is how many fields one ExpireDue deletes, which takes about 0.1 ms. The effect of log entries depends
-	// on this value.
+	// sweptFields is the most fields that one ExpireDue deletes from a hash that still has live ones. That takes about
+	// 0.1 ms. The effect of log entries depends on this value.
 	sweptFields = 256
 
-	// Due reports a hash one extra time for every backlogFields expired fields, up to sweepsAtOnce times in total. This
-	// lets the sweep keep up with clients that fill a single hash.
+	// Space.Due reports a hash one extra time for every backlogFields expired fields, up to sweepsAtOnce times in
+	// total. This lets the sweep keep up with clients that fill a single hash.
 	backlogFields = 4096
 	sweepsAtOnce  = 16
 )

@@ -138,7 +138,9 @@ func (s *Space) SampleReads() *ReadSample {
 		sample.items += d.keys*int(unsafe.Sizeof(place{})+1) + d.expires*int(unsafe.Sizeof(Millis(0)))
 	}
 	sample.evictable = sample.items
-	if evictable < keys { // estimate the evictable keys, not the rest: the sample would miss a few long queues
+	// Estimate the evictable keys directly. Subtracting the others would be wrong if the sample missed a few long
+	// queues.
+	if evictable < keys {
 		sample.evictable = min(sample.items, int(float64(evictable)*st.curve.MeanBytes()))
 	}
 	return sample
@@ -155,7 +157,7 @@ type CurvePoint struct {
 var curveFactors = [...]float64{0.25, 0.3, 0.35, 0.4, 0.5, 0.6, 0.7, 0.85, 1, 1.2, 1.4, 1.7, 2, 2.5, 3, 3.5, 4}
 
 // HitCurve combines the samples of all owners to estimate hit rates for sizes from a quarter to four times limit. If
-// limit is 0, sizes are relative to the memory in use. other is the memory in use outside the owners.
+// limit is 0, sizes are relative to the memory in use. The argument other is the memory in use outside the owners.
 //
 // The result is nil if there have been too few reads. It omits sizes that non-evictable keys would fill, and sizes for
 // which too few keys have been seen, but always includes the current size.

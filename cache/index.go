@@ -35,7 +35,7 @@ func (x *Index) Level() int { return x.def.Level() }
 // IdleLimit returns how long the index may go unused before it expires, or 0 if it is not TEMPORARY.
 func (x *Index) IdleLimit() time.Duration { return x.def.IdleLimit() }
 
-// TakeUse reports whether, since the last call, a query has started or a key under one of the index's prefixes has
+// TakeUse reports whether, since the last call, [Index.Query] was called or a key under one of the index's prefixes has
 // changed.
 func (x *Index) TakeUse() bool { return x.def.TakeUse() }
 
@@ -81,7 +81,7 @@ type indexes struct {
 	st       *store
 	all      []*storeIndex
 	coverage search.Coverage
-	marked   []Key // keys changed by the current call; their bytes are in text
+	marked   []Key // keys changed by the current call; the text field holds their names
 	text     []byte
 	bytes    int
 
@@ -198,7 +198,7 @@ func (ix *indexes) move(key []byte, from, to *shard) (work int) {
 	return work
 }
 
-// hand transfers the contents of all indexes from one home to a new one.
+// transfer moves the contents of all indexes from one home to a new one.
 func (ix *indexes) hand(from, to *shard) {
 	for _, x := range ix.all {
 		x.parts = reaching(x.parts, to.number)

@@ -21,8 +21,8 @@ import (
 //	q.Reply(reply)
 //
 // A shard's result reflects its exact state at the last slice that ran on it. A slice lasts until Busy reports true, or
-// until Partial or Reply is called. Throughout a slice, the caller must hold the owner and pass the same time. A Search
-// is not safe for concurrent use. No Space refers to it, so it can be dropped at any time.
+// until Partial or Reply is called. Throughout a slice, the caller must hold the shard's owner (its actor) and pass the
+// same time. A Search is not safe for concurrent use. No Space refers to it, so it can be dropped at any time.
 type Search struct {
 	s     *search.Search
 	joint *search.Joint

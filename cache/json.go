@@ -43,7 +43,8 @@ var jsonCommands = []Command{
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, or the key if the path is the root"},
 	{Name: "json.forget", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Del),
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, like JSON.DEL"},
-	// JSON.GET is not marked Long, because reading the root needs no job. It requests one when it has to scan.
+	// JSON.GET is not marked Long, because reading the whole document is quick. It asks to run in slices only when it
+	// has to scan the document.
 	{Name: "json.get", Syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path ...]", Flags: jsonRead, KeyAccess: "RO access", Run: runJSONGet,
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the values at paths as JSON text"},
 	{Name: "json.merge", Syntax: "key path value", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",

@@ -124,8 +124,9 @@ func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	return moduleValue(stored), nil
 }
 
-// moduleValue wraps the bytes of a kindModule value. If stored is at least resp.OwnedBytes long, nobody may modify it
-// afterwards. A value that commands edit in place is copied, because a shared one would accumulate patches.
+// moduleValue wraps the bytes of a kindModule value. If stored is at least resp.OwnedBytes long, the cache may keep it
+// without copying, so nobody may modify it afterwards. Types that commands edit in place are always copied, because
+// edits to shared memory would accumulate as patches.
 func moduleValue(stored []byte) value {
 	return value{b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed}
 }
@@ -143,8 +144,8 @@ func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 	}
 }
 
-// needsGrowth claims memory for the growth of a value that is edited in place, such as a Bloom filter. Other module
-// commands claim their own memory.
+// claimGrowth claims memory for the growth of a value that is edited in place, such as a Bloom filter, and reports
+// whether the claim fits. Other module commands claim their own memory.
 func (s *Space) needsGrowth(c *Call) bool {
 	if c.Cmd.growth == nil || c.Cmd.Group == "json" {
 		return true
@@ -160,7 +161,8 @@ func (s *Space) needsGrowth(c *Call) bool {
 	return c.lengthens(it, it.length()+int(bytes))
 }
 
-// settleClaim replaces a module command's reply, which starts at from, with an error if the command exceeded its bound.
+// settleClaim replaces the reply of a module or stream command with an error if the command exceeded its memory bound.
+// The argument from marks the start of that reply.
 func (c *Call) settleClaim(from resp.Mark) {
 	if !c.fits() && !c.long {
 		c.Reply.Truncate(from)
@@ -297,7 +299,8 @@ func (m *moduleCall) Scratch() *[]byte {
 	return &m.scratch
 }
 
-// write must be called before a change.
+// write must be called before a change. If the call is a job that started before its transaction, write waits for the
+// transaction to begin.
 func (m *moduleCall) write() {
 	if m.c.Job != nil && !m.writing {
 		m.s.ready(m.c)
@@ -336,7 +339,7 @@ func (v *openedValue) Bytes() []byte {
 		return nil
 	}
 	b, _ := v.it.moduleBytes(v.t)
-	if v.m.c.Job != nil && v.it.shared() == nil { // a record moves when other calls run
+	if v.m.c.Job != nil && v.it.shared() == nil { // a value stored in a record may move when other calls run
 		return bytes.Clone(b)
 	}
 	return slices.Clip(b)

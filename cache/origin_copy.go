@@ -9,7 +9,7 @@ import (
 
 // The cached copy of a key that has an origin can have two kinds of deadline. A firm deadline belongs to the value
 // itself: the origin or a client set it, and it applies even while the origin is down. Any other deadline only says
-// when the cache drops its copy. An item keeps its firm flag for as long as it has a deadline.
+// when the cache drops its copy. item.setDeadline preserves the kind; Space.retime can change it.
 
 // FirmPrefix precedes the type in a Load whose deadline is firm. It may appear in logs at level 5 and above.
 const FirmPrefix = "firm-"
@@ -72,7 +72,7 @@ func (d *Draft) Retime(k *Key, deadline Millis, firm bool) { d.space.retime(k, d
 // IsFirm reports whether a key has a firm deadline.
 func (d *Draft) IsFirm(k *Key) bool { return d.space.IsFirm(k) }
 
-// Retimes reports whether the call sets or removes its key's deadline without changing the value.
+// Retimes reports whether the call may set or remove its key's deadline without changing the value.
 func (c *Call) Retimes() bool {
 	cmd := c.Cmd.facts()
 	return cmd.hasPrivate(retimesKey) || cmd.Has(MayRetime) && len(c.Args) > 2

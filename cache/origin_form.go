@@ -22,7 +22,8 @@ const (
 	HoldsDeadlines
 )
 
-// OriginForms is an optional interface for a Recorder, and for Origins with write-through keys.
+// OriginForms reports the OriginForm for each key. A Recorder may implement it, and so may Origins with write-through
+// keys.
 type OriginForms interface{ Form(key []byte) OriginForm }
 
 // originFormLevel is the first feature level at which a Recorder's OriginForms are enforced.
@@ -82,7 +83,8 @@ func (f OriginForm) holdsSource(s *Space, c *Call) bool {
 	return lasting
 }
 
-// holdsPayload reports whether f allows the value in a DUMP payload. Corrupt payloads are left for RESTORE to reject.
+// holdsPayload reports whether f allows the value in a DUMP payload. A corrupt string payload is allowed, so that
+// RESTORE can reject it with its own error.
 func (f OriginForm) holdsPayload(payload []byte) bool {
 	if len(payload) == 0 || rdb.Type(payload[0]) == rdb.TypeString {
 		text, ok := ParseString(payload)

@@ -11,8 +11,8 @@ import (
 // Stall is the state of a batch that has stopped at a call to wait for an origin. The keys' owners maintain it.
 type Stall struct {
 	Call  *Call
-	Since Millis // when the batch first stopped at this call
-	Loans []Loan // one for each key that the call needs; nil if the call is a write
+	Since Millis // when the batch first stopped at this call; 0 forces a timeout
+	Loans []Loan // one for each key that the call or transaction needs; nil if it writes
 }
 
 // Loan is the result of an origin load, lent to a single reader. The value was current at some point after the read
@@ -41,8 +41,8 @@ func (b *Batch) Borrows() bool {
 }
 
 // borrow runs the batch's Unit using its loans, unless other keys are still missing. The loaned values are in the cache
-// only while the calls run. The Watcher sees them appear and disappear, so a client doesn't cache a copy or rely on a
-// WATCH.
+// only while the calls run. The Watcher sees this as a change to their keys, which invalidates client-side copies and
+// any WATCH.
 func (s *Space) borrow(b *Batch) {
 	now := b.First.Now
 	var used []Loan

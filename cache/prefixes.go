@@ -20,14 +20,16 @@ const (
 	// maxEvents are dropped.
 	countedEvents = 128
 	maxEvents     = 4 * countedEvents
-	// pacedEvents is the argument to prefix.Pace.Take, for all owners together.
+	// pacedEvents sets how quickly sampling thins out under load. The gap between sampled events grows by one after
+	// about this many samples, counting all owners. See prefix.Pace.Take.
 	pacedEvents = 4096
 
-	// The keys are resampled every samplePeriod if 1/64 of them have changed, and after sampleAge otherwise.
+	// The keys are resampled every samplePeriod if 1/64 of them have changed, and every sampleAge in any case.
 	samplePeriod Millis = 1000
 	sampleAge    Millis = 10_000
-	// Resampling within a period requires a minimum number of changes, which doubles each time, from minChanges up to
-	// maxChanges. In addition, 1/8 of the keys must have changed, or their memory must have grown by a quarter.
+	// A burst of changes can trigger extra samples within a period. Each one doubles the number of changes that the
+	// next requires, from minChanges up to maxChanges. In addition, 1/8 of the keys must have changed, or their memory
+	// must have grown by a quarter.
 	minChanges, maxChanges = 64, 1 << 20
 )
 
@@ -169,7 +171,7 @@ func (p *prefixSampler) renew() {
 // may use most of the memory.
 func (p *prefixSampler) sampleKeys(sample *prefix.Sample[prefix.Size]) {
 	st := p.st
-	// Until the other owners have reported, this one may appear to hold all of the keys.
+	// shared.keys is too low until the other owners have reported, so also estimate the total from this owner's keys.
 	all := max(p.shared.keys, p.keys*st.layout.Owners/4)
 	stride, scanned := uint32(1+all/scannedKeys), 0
 	p.eachPage(stride, func(pn uint32) { scanned += int(st.head(pn).count) })

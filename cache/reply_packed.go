@@ -25,11 +25,11 @@ func (it item) appendPacked(r *resp.Reply) bool {
 }
 
 // vital reports whether the call's reply may hold the only copy of its values. A write may return jobs that it removed
-// from a queue, and a transaction may delete what it read. SORT is exempt, because it returns values only if it writes
-// nothing.
+// from a queue, and a transaction may delete what it read. SORT and GEORADIUS don't count as writes here, because they
+// return values only if they store nothing.
 func (c *Call) vital() bool { return c.amidWrites || c.Cmd.Flags&Write != 0 && c.Cmd.StoreAt == 0 }
 
-// noteWrites marks all of a transaction's replies as vital if any of its calls is a write.
+// noteWrites marks all of a transaction's replies as vital if any of its calls may change a key.
 func (b *Batch) noteWrites() {
 	writes := false
 	for c := b.First; c != nil && !writes; c = c.Next {

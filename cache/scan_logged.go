@@ -10,16 +10,18 @@ import (
 )
 
 // Every replica reruns a logged script, so the pages, cursors and work of its scans must depend only on the content of
-// the keys. Such a scan orders keys by a hash that is keyed with the log's index key (see SetIndexKey), and then by
-// name.
+// the keys. Such a scan orders keys by position, and then by name. A key's position is a hash of its name, seeded with
+// a secret that all replicas share (see SetIndexKey).
 //
-// A dict builds an index of this order on its first such scan, and keeps it until the dict is empty. We could avoid the
-// index by placing the items themselves by the log's key. But sessions hash keys before a node knows its cluster, and a
-// client that learned that key could permanently slow down every lookup on all nodes.
+// A dict builds an index of this order on its first such scan, and keeps it until the dict is empty. The index would be
+// unnecessary if the hash tables themselves used the shared secret. But sessions hash keys before a node knows its
+// cluster. And a client that learned the secret could create collisions that permanently slow down lookups on all
+// nodes.
 
 const (
-	loggedScanLevel   = 5
-	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor for position 0; all cursors are below 10^14
+	loggedScanLevel = 5
+	// firstLoggedCursor is the cursor for position 0. All cursors are below 10^14, so Lua prints them in full.
+	firstLoggedCursor = FirstScriptCursor + ScriptCursors
 
 	randomKeyChoices = 8  // RANDOMKEY picks among this many keys, to even out the gaps between positions
 	orderedAtOnce    = 32 // number of keys that are looked up together
@@ -89,7 +91,8 @@ func (k orderedKey) matching(visit func(item)) {
 	}
 }
 
-// mergedOrder merges the order indexes of several dicts, because a standalone server may restart with different shards.
+// mergedOrder iterates over the order indexes of several dicts as one sequence. The order is then independent of how
+// keys are divided among shards, which may change when a standalone server restarts and replays its log.
 type mergedOrder []dictCursor
 
 type dictCursor struct {

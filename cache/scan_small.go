@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// maxInOneRun is the most elements that a container can have without being stored as a tree.
+// maxInOneRun is the most elements that a hash, set or sorted set can have without being stored as a tree.
 const maxInOneRun = 512
 
 // hashedElement is an element together with its position in scan order.
@@ -34,9 +34,11 @@ func (s *Space) widenCompact(c *Call, v *types.Container, e *elementScan) {
 // hash. Such a hash is plain on a replica that loaded it from a snapshot.
 const formerTTLLevel = 6
 
-// scanSmall handles a scan of a container with few elements, and reports whether it replied. Redis returns all elements
-// at once only for compact encodings, but Duva also keeps larger containers outside a tree, and replicas may differ on
-// that. So the decision is based on the encoding, and the cursors are the same as for a tree.
+// scanSmall handles a scan of a container with few elements, and reports whether it replied.
+//
+// Redis returns all elements at once only for compact encodings. In Duva, whether a container is stored as a tree is
+// independent of its reported encoding, and may differ between replicas. So scanSmall decides by the encoding, and
+// returns the same cursors as a tree would.
 func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 	if c.Below(loggedScanLevel) || v.Len() > maxInOneRun || v.Large() && !c.scansAlike() {
 		return false

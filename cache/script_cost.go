@@ -28,7 +28,7 @@ const (
 
 	compareWork   = 3 // per element when searching a list
 	copyWork      = module.CopyWork
-	matchWork     = 40 // per unit of Pattern.work
+	matchWork     = 40 // per unit of glob.Work
 	combineWork   = module.CombineWork
 	scoreWork     = module.ScoreWork
 	placeWork     = 100 // per member whose distance is computed
@@ -158,8 +158,8 @@ func (m meter) probes(k *Key, each Work) {
 		m.spend(it.extent().work(each) * sources)
 		return
 	}
-	// Charge less for a small key, so that the total does not exceed the cost at earlier levels once the script engine
-	// has applied its discount.
+	// Charge only for opening the sources, and less if k has few elements. Otherwise the total could exceed the cost at
+	// earlier levels, even after the script engine's discount.
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
 	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
@@ -172,10 +172,10 @@ func (m meter) probes(k *Key, each Work) {
 const (
 	openingWork = 1_000 // opening one source
 	workSamples = 64    // elements sampled to estimate a key's size
-	endlessWork = 10e9  // twice the most that any script may spend
+	endlessWork = 10e9  // about twice the most that any script may spend
 )
 
-// copy charges for COPY, unless the command will refuse to overwrite its destination.
+// copy charges for COPY. From realWorkLevel on, a COPY without options is free if its destination exists.
 func (m meter) copy() {
 	if len(m.call.Args) > 3 || !m.findsDestination() {
 		m.weigh(&m.call.Keys[0], copyWork)
@@ -230,8 +230,9 @@ func sketchWork(b []byte) Work {
 	return min(300+12*len(b), registersWork/2)
 }
 
-// comparedBytes returns how many bytes per element to charge when a call searches its list for text. Elements of a
-// different length are not compared at all.
+// comparedBytes returns how many bytes to charge per element when a call searches its list for a string. The last
+// argument is the number of elements compared. For a long search in a script, the result is at most the mean length of
+// the elements, because elements of a different length are not compared at all.
 func (s *Space) comparedBytes(c *Call, text []byte, compared int) int {
 	// Below 1 MiB, sampling isn't worth it.
 	if c.Marks&Scripted == 0 || c.Below(realWorkLevel) || len(text)*compared < 1<<20 {
@@ -266,8 +267,9 @@ const annexLevel = 6
 // renameWork is the cost of copying a container that is just too small to have its own arena (annex).
 const renameWork = 2_000_000
 
-// rename charges for a copy unless both keys are in the same slot, because otherwise they may have different owners on
-// some node. It ignores spread-keys, which may differ between replicas before the first split.
+// rename charges for a copy unless both keys are in the same slot, because keys in different slots may belong to
+// different shard actors on some node. It ignores the spread-keys setting, which may differ between replicas before the
+// first split.
 func (m meter) rename() {
 	keys := m.call.Keys
 	switch it, ok := m.space.find(m.call, &keys[0]); {

@@ -23,7 +23,7 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 		s.overwrites(c)
 	}
 	grows := c.Cmd.Flags&Write != 0 && (c.Cmd.Reach != 0 || c.Cmd.Categories&CategoryBitmap != 0)
-	if grows { // a few bytes of arguments can add megabytes
+	if grows { // a few bytes of arguments can add megabytes, so charge for the string's growth
 		work -= m.length(&c.Keys[0]) / bytesPerWork
 	}
 	st.work = 0
@@ -42,7 +42,7 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 	}
 }
 
-// freeContainers frees the memory of deleted containers. It frees at most slices batches of freeBlocks blocks.
+// freeContainers frees the memory of deleted containers, in at most the given number of batches of freeBlocks blocks.
 func (st *store) freeContainers(slices int) {
 	for range slices {
 		freed := st.containers.Store.Free(freeBlocks)
@@ -60,7 +60,7 @@ func (s *Space) Remember(client int64, k Key) {
 	}
 }
 
-// Leads reports whether this node leads a key's shard. The shard must be in the view.
+// Leads reports whether this node leads a key's shard. The Space must contain that shard.
 func (s *Space) Leads(k *Key) bool { return !s.first(k).home(0, k).whole.follows }
 
 // Portrait describes a value based only on its content, so it is the same on all replicas.
@@ -143,7 +143,8 @@ func (it item) usualEncoding() string {
 	if v := it.container(); row.grown != nil && row.large != "" {
 		n := row.len(&v)
 		row.each(&v, 0, n, func(e *rdb.Element) bool {
-			grown = row.grown(&defaultEncodings, rdb.TypeHash, n, e) // field lengths count only for TypeHash
+			// For a hash, TypeHash makes grown check the lengths of fields and values too.
+			grown = row.grown(&defaultEncodings, rdb.TypeHash, n, e)
 			return !grown
 		})
 	}
