@@ -49,7 +49,7 @@ func (r *release) debian(program []byte, arch string) ([]byte, error) {
 		{"." + settingsFile, 0o640, packagedSettings},
 		{"./usr/bin/duva", 0o755, program},
 		{"./usr/lib/systemd/system/duva.service", 0o644, []byte(unit)},
-		// This is not in /usr/share/doc, which minimal images omit.
+		// postinst needs this file, so it can't go in /usr/share/doc, which minimal images omit.
 		{"./usr/share/duva/duva.conf", 0o644, r.texts[".deploy/duva.conf"]},
 		{"./usr/share/doc/duva/copyright", 0o644, r.texts["LICENSE"]},
 	}

@@ -26,7 +26,7 @@ const (
 // include the build machine's private CAs.
 const publicCAs = "/usr/share/ca-certificates/mozilla/*.crt"
 
-// imageConfig is the format string for an image's configuration. It is equivalent to .deploy/Dockerfile.
+// imageConfig is the format string for an image's configuration. Apart from the labels, it matches .deploy/Dockerfile.
 const imageConfig = `{
   "created": %q,
   "os": "linux",
@@ -106,8 +106,9 @@ func (d descriptor) path() string { return "blobs/" + strings.Replace(d.Digest, 
 
 func digest(blob []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(blob)) }
 
-// image returns an OCI archive with a single tag that has one image per Linux binary. In manifest.json, a tag can have
-// only one architecture, so every image but the first has its architecture appended to the tag there.
+// image returns an OCI archive with a single multi-platform tag, which has one image per Linux binary. Docker's
+// manifest.json allows only one architecture per tag, so in that file every image but the first has its architecture
+// appended to the tag.
 func (r *release) image(v variant, cas []byte) ([]byte, error) {
 	tag := r.tag() + v.tag
 	var forDocker []dockerImage

@@ -150,7 +150,8 @@ func (r *release) askProgram() error {
 	return nil
 }
 
-// checkUnique returns an error if other code may have been released with this version.
+// checkUnique returns an error if there are uncommitted changes, or if the version's tag points to another commit. In
+// either case, two different releases could end up with the same version.
 func checkUnique(version string) error {
 	changes, err := output("git", "status", "--porcelain")
 	if err != nil {

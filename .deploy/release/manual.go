@@ -45,13 +45,13 @@ func needsSources(name string) bool {
 var (
 	// relativeLink matches a link to a file, and captures its text, the path and the anchor.
 	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([\w./-]+)(#[^)]*)?\)`)
-	// packagedPath matches the checkout paths that manual includes.
+	// packagedPath matches the checkout paths that release.manual reads.
 	packagedPath = regexp.MustCompile(`^(\.docs|\.deploy|README\.md|LICENSE)(/|$)`)
 
 	withoutDots = strings.NewReplacer(".docs", "docs", ".deploy", "deploy")
 )
 
-// relink rewrites a page's links for the packaged layout. Links to source files become plain text.
+// relink rewrites a page's links for the packaged layout. Links to files that are not packaged become plain text.
 func relink(page file) []byte {
 	return relativeLink.ReplaceAllFunc(page.data, func(link []byte) []byte {
 		parts := relativeLink.FindSubmatch(link)
@@ -63,7 +63,8 @@ func relink(page file) []byte {
 	})
 }
 
-// readTree returns the files under the directory from, in sorted order, with their paths moved under the directory to.
+// readTree returns the files in a directory tree, in sorted order. In their paths, the root directory (from) is
+// replaced by another one (to).
 func readTree(from, to string) (files []file, err error) {
 	tree := os.DirFS(from)
 	err = fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
