@@ -30,12 +30,12 @@ type batches struct {
 }
 
 const (
-	// stalledBatch is the age at which a batch is considered stalled because its owner is busy with something slow. A
-	// timer then runs its postponed work.
+	// stalledBatch is the age at which a batch is considered stalled, because the goroutine that began it is busy with
+	// something slow. The next timer that fires then runs the postponed work; see rescueBatch.
 	stalledBatch = 5 * time.Millisecond
 
-	// batchSteps limits the number of stages that one call to RunBatch runs. Work that keeps postponing more work
-	// continues on the workers after EndBatch.
+	// batchSteps limits the number of stages that one call to RunBatch runs, in case work keeps postponing more work.
+	// Once no batch is open, Postpone fails, so such work has to continue on the workers.
 	batchSteps = 32
 )
 
@@ -117,8 +117,8 @@ func (s *System) EndBatch() {
 	}
 }
 
-// runStage runs the actors that TellNext has made ready, and then the work of the earliest non-empty stage up to last.
-// It reports whether there was such a stage.
+// runStage runs the actors that TellNext has made ready, and then the earliest stage that has work, ignoring any stages
+// after the given one. It reports whether it ran a stage.
 func (s *System) runStage(last Stage) bool {
 	s.runReady()
 	var room [16]func()
@@ -137,7 +137,8 @@ func (s *System) runReady() {
 	}
 }
 
-// take removes the functions of the earliest non-empty stage up to last, and appends them to work.
+// take removes the functions from the earliest stage that has any, and appends them to work. It ignores any stages
+// after the given one.
 func (b *batches) take(last Stage, work []func()) []func() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -152,7 +153,7 @@ func (b *batches) take(last Stage, work []func()) []func() {
 	return work
 }
 
-// rescueBatch runs the postponed work if the batch's owner has stalled. Every timer calls it, so an actor with timers
+// rescueBatch runs the postponed work if the open batch has stalled. Every timer calls it, so an actor with timers
 // always makes progress.
 func (s *System) rescueBatch() {
 	if !s.Batching() {

@@ -77,7 +77,7 @@ func (b *mailbox) catchUpHeld() {
 	}
 }
 
-// runBooked runs the bookings with sequence numbers up to last, in order.
+// runBooked runs the bookings in order, up to and including the given sequence number.
 func (b *mailbox) runBooked(last uint64) {
 	for {
 		if b.agenda == nil && b.booked.Load() != nil {

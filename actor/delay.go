@@ -13,13 +13,14 @@ type delay struct {
 	work    func()
 }
 
-// A simulation has no batches, so it alternates between crowded and uncrowded periods of this length.
+// A simulation has no batches, so it alternates between crowded and uncrowded periods of this length; see Crowd.
 const simulatedCrowd = 100 * time.Millisecond
 
 // Crowd tells the System whether the caller's batches are crowded, meaning that they have so many senders that it pays
-// to wait for more messages. It returns the time until the work passed to Delay is due, or 0 if there is none. The
-// caller must begin a batch by then, so it should call Crowd(false) before blocking on input. Only one goroutine may
-// call Crowd.
+// to wait for more messages. Only one goroutine may call Crowd.
+//
+// It returns the time until the work passed to Delay is due, or 0 if there is none. The caller must begin a batch by
+// then. Before blocking on input, it should therefore call Crowd(false), which stops Delay from accepting new work.
 func (s *System) Crowd(many bool) (left time.Duration) {
 	d := &s.batches.delay
 	if d.crowded.Load() != many {
@@ -34,9 +35,9 @@ func (s *System) Crowd(many bool) (left time.Duration) {
 	return max(1, due-s.Elapsed())
 }
 
-// Delay schedules f to run in the Decide stage of the first batch that begins after wait has elapsed. It does nothing
-// and returns false unless batches are crowded and no other work is delayed. If the goroutine that runs the batches
-// stalls, f runs late, so the caller needs a timer as a fallback.
+// Delay schedules f to run in the Decide stage of the first batch that begins after the given time has elapsed. It does
+// nothing and returns false if batches are not crowded, the batch has stalled, or other work is already delayed. If the
+// goroutine that runs the batches stalls later, f runs late, so the caller needs a timer as a fallback.
 func (s *System) Delay(wait time.Duration, f func()) bool {
 	if s.sched != nil {
 		if s.Elapsed()/simulatedCrowd%2 == 0 {
