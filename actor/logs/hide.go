@@ -12,7 +12,7 @@ const redacted = "*redacted*"
 var quotation = regexp.MustCompile(`(?s)("|\B'|\().*["')]`)
 
 // HideUserData is a slog.HandlerOptions.ReplaceAttr function that redacts keys, commands, user names and quoted
-// strings.
+// strings. It leaves the log message and stack traces unchanged.
 func HideUserData(_ []string, a slog.Attr) slog.Attr {
 	switch a.Key {
 	case slog.MessageKey, "stack":
