@@ -21,7 +21,8 @@ func Rounds[N int | uint64](n N) N {
 }
 
 // Slow marks a test that takes more than about 0.1 s and cannot be scaled down, because it needs large values, real
-// time or the compiler. It skips the test like Long, except with TEST_LENGTH=medium, which every change must pass.
+// time or the compiler. It is like Long, except that the test also runs with TEST_LENGTH=medium, the setting that CI
+// uses for every change.
 func Slow(t *testing.T) {
 	t.Helper()
 	if os.Getenv("TEST_LENGTH") != "medium" {
