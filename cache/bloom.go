@@ -2,7 +2,7 @@ package cache
 
 import "duva/cache/internal/bloom"
 
-// bloomCommands defines the Bloom filter commands. Since holds the RedisBloom version that introduced each one.
+// bloomCommands defines the Bloom filter commands. The Since field is the RedisBloom version that introduced each one.
 var bloomCommands = []Command{
 	{Name: "bf.add", Syntax: "key item", Flags: Write | DenyOOM | Module, Level: 4, KeyAccess: "RW insert",
 		Run: moduleRun(bloom.Add), growth: moduleGrowth(bloom.AddGrowth),

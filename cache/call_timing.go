@@ -21,12 +21,12 @@ type pace uint8
 
 const (
 	anyPace     pace = iota
-	mostlyQuick      // quick unless it has to decompress a value, update a search index or trim a lot
+	mostlyQuick      // quick unless it has to decompress a value, update a search index or trim many stream entries
 	alwaysQuick
 )
 
 const (
-	quickBytes    = 4 << 10 // limit on a quick call's arguments, and separately on its reply
+	quickBytes    = 4 << 10 // limit on a quick call's arguments after the first, and separately on its reply
 	argumentBytes = 128     // added to the length of each argument
 )
 
@@ -40,7 +40,8 @@ func (c *Command) derivePace() pace {
 		return anyPace
 	case c.Has(GetsStrings) || c.hasPrivate(setsStrings):
 		return alwaysQuick
-	case c.Has(Brief), c.Flags&Fast != 0 && readsOrPops && c.Group != "string": // DIGEST reads a whole string
+	// String commands are excluded because DIGEST, although flagged Fast, reads the whole value.
+	case c.Has(Brief), c.Flags&Fast != 0 && readsOrPops && c.Group != "string":
 		return mostlyQuick
 	}
 	return anyPace
@@ -58,8 +59,8 @@ func (c *Call) seemsQuick() bool {
 	return bytes < quickBytes
 }
 
-// noteLabor sets Call.laborious if a mostlyQuick command that has just run decompressed a value or may have updated a
-// search index.
+// noteLabor is called after a mostlyQuick command has run. If the command decompressed a value or may have updated a
+// search index, it sets Call.laborious so that the call is timed individually.
 func (s *Space) noteLabor(c *Call) {
 	for i := range c.Keys {
 		st := s.store(&c.Keys[i])
@@ -71,7 +72,7 @@ func (s *Space) noteLabor(c *Call) {
 
 // stopwatch times the calls of one Run.
 type stopwatch struct {
-	batch *Batch        // nil if timing is disabled
+	batch *Batch        // nil if there is no clock, or if the batch's own time is sufficient
 	last  time.Duration // the most recent clock reading
 	ran   int           // if Batch.Ran equals this, no call has run since that reading
 }
@@ -85,7 +86,8 @@ func (b *Batch) stopwatch() stopwatch {
 	if began == 0 {
 		return stopwatch{b, b.Clock(), b.Ran}
 	}
-	return stopwatch{b, began, -1} // -1 because the caller may have evicted keys since began
+	// The caller may have evicted keys since it read the clock, so -1 forces stopwatch.start to read it again.
+	return stopwatch{b, began, -1}
 }
 
 // start is called before a call that is known to need its own timing. If the need only becomes clear afterwards, the

@@ -10,16 +10,17 @@ import (
 	"duva/cache/types"
 )
 
-// A compressed leaf has the same vlen word as a compressed record, where the raw length is that of the leaf's used
-// part:
+// A leaf is a block that holds some of a large container's elements. A compressed leaf has the same vlen word as a
+// compressed record (see compress.go), where the raw length is that of the leaf's used part:
 //
 //	+------------+----------------------+-----------+------------+===========================================+========+
 //	| number (4) | blockMark | vlen (4) | bytes (3) | length (1) | compressed bytes, or the number of a blob | filter |
 //	+------------+----------------------+-----------+------------+===========================================+========+
 //
-// "bytes" is the size of the raw block. "length" is the length of the filter. Only list leaves have a filter, and it
-// gets whatever room is left in the cell. Each annex (per-container arena) numbers its own dictionaries, so that it can
-// be handed to another shard actor.
+// "number" is the block's number, "bytes" is the size of the raw block, and "length" is the length of the filter. The
+// filter is a Bloom filter of the leaf's elements. Only list leaves have one, and it gets up to 255 of the bytes that
+// are left in the cell. Each annex (per-container arena) numbers its own dictionaries, so that it can be handed to
+// another shard actor.
 const (
 	leafHeader     = blockHeader + 4
 	filterLengthAt = leafHeader - 1
@@ -74,8 +75,8 @@ func (m *containers) readCell(block uint32) compressedCell {
 	r, vlen := m.header(block)
 	z := m.home().compression
 	z.leafDictionary, z.begun = m.leaves.slotOf(vlen).dictionary, true
-	// name identifies the leaf when its accesses are counted. A queue quickly reuses block numbers and cells, so mix in
-	// some of the leaf's content.
+	// The name identifies the leaf in access counts. A list that is used as a queue quickly reuses block numbers and
+	// cells, so mix in some of the leaf's content.
 	name := block + vlen*binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:])
 	return compressedCell{m.st, &m.leaves, m.cellID(r), vlen, name}
 }
@@ -224,7 +225,8 @@ func (leafCompressor) Copy(to, from types.Memory, block uint32) uint32 {
 func (leafCompressor) Prefix(memory types.Memory, block uint32, need func([]byte) int) []byte {
 	m := blocksOf(memory)
 	home, c := m.home(), m.readCell(block)
-	if c.length() <= sharedLeaf { // reading the field name of a long value doesn't count as an access
+	// A longer leaf holds a single long value, and reading just its field name should not count as an access.
+	if c.length() <= sharedLeaf {
 		if whole := home.warmCopy(&c); whole != nil {
 			home.containers.decoded += len(whole)
 			return whole

@@ -9,8 +9,8 @@ import (
 type decoding struct {
 	begun bool
 	arena []byte
-	last  [4]decodedCell // recently decoded cells; a field lookup alternates between leaves
-	count int            // number of cells added to last
+	last  [4]decodedCell // recently decoded cells; several, because a field lookup alternates between leaves
+	count int            // number of cells added to that ring buffer
 
 	leafDictionary *dictcodec.Dictionary // dictionary of the last leaf decoded, or nil
 }
@@ -30,7 +30,7 @@ type compressedCell struct {
 	cells *compressedCells
 	id    cellID
 	vlen  uint32
-	name  uint32 // see warmValues.countUse
+	name  uint32 // identifies the value in access counts; see warmValues.countUse
 }
 
 func (st *store) compressedRecord(s *place, vlen uint32) compressedCell {
@@ -101,8 +101,9 @@ func (st *store) arenaRoom(length int) []byte {
 	return z.arena[len(z.arena):]
 }
 
-// warmCopy records a read of a cell. A frequently read cell is warm, meaning that it keeps a decoded copy. warmCopy
-// returns that copy if the cell is warm or has just become warm, and nil otherwise.
+// warmCopy records a read of a cell, unless its value is too short to be worth caching. A frequently read cell is warm,
+// meaning that it keeps a decoded copy. warmCopy returns that copy if the cell is warm or has just become warm, and nil
+// otherwise.
 func (st *store) warmCopy(c *compressedCell) []byte {
 	w, length := &st.compression.warm, c.length()
 	if length < shortestCopy {
@@ -167,7 +168,7 @@ func (d *decoding) forgetDecoded() {
 	}
 }
 
-// endDecoding resets the arenas of the stores that own keys, so that the next call can reuse them.
+// endDecoding resets the decoding arenas in the stores of the given keys, so that the next call can reuse them.
 func (s *Space) endDecoding(keys []Key) {
 	if len(s.stores) == 1 {
 		s.stores[0].endDecoding()

@@ -2,21 +2,22 @@ package cache
 
 import "duva/cache/internal/dictcodec"
 
-// An edit leaves its value raw and warm (tracked in the pool of decompressed values; see compress_warm.go). The value
-// is compressed only when it cools, so that a hash with a busy counter is not recompressed on every HINCRBY. Every edit
-// is bracketed by beginEdit and endEdit, which carry the warmValue over to the new record. Most small edits to a long
-// compressed string bypass all of this; see compress_parts.go.
+// An edit to a compressible value normally leaves it raw and warm (tracked in the pool of decompressed values; see
+// compress_warm.go). The value is compressed only when it cools, that is, leaves the pool, so that a hash with a busy
+// counter is not recompressed on every HINCRBY. An edit that may replace the record is bracketed by beginEdit and
+// endEdit, which carry the warmValue over to the new record. Most small edits to a long compressed string bypass all of
+// this; see compress_parts.go.
 
-// edit holds the state that a value had before the current edit.
+// edit holds the state that a value had before the current edit, and some counters that span edits.
 type edit struct {
 	warmValue      // dictionary is nil unless the value was warm or compressed
 	rawLength  int // -1 unless the value was raw and warm
-	debt, hand int // see limitEdits
+	debt, hand int // bytes added to the pool since limitEdits last ran, and the clock hand for coolNext
 	extensions int // see maxExtensions
 }
 
-// longEdit is the length at which an edited raw value no longer becomes warm if the pool has no room for it. It just
-// stays raw, because a full pool would otherwise compress it after every edit.
+// An edited raw value of at least longEdit bytes becomes warm only if the pool has room for it. Otherwise it just stays
+// raw, because a full pool would compress it after every edit.
 const longEdit = 16 << 10
 
 // rawWarm returns the item's warmValue if the item is raw and warm, and nil otherwise.
@@ -31,7 +32,7 @@ func (it item) rawWarm() *warmValue {
 	return nil
 }
 
-// beginEdit is called before a change that leaves the value raw. st.compression must not be nil.
+// beginEdit saves the item's state before a change that leaves the value raw. st.compression must not be nil.
 func (it item) beginEdit() {
 	st := it.d.st
 	z, e := st.compression, &st.compression.edit
@@ -61,7 +62,8 @@ func (it item) makeEditable() {
 	it.expand()
 }
 
-// endEdit is called after a change to any value other than a large container.
+// endEdit completes the edit that beginEdit started, and keeps the value warm if it qualifies. The value must not be a
+// large container; see endFieldEdit.
 func (it item) endEdit() {
 	st := it.d.st
 	z, e := st.compression, &st.compression.edit
@@ -80,7 +82,8 @@ func (it item) endEdit() {
 		return
 	}
 	memory, spared := it.valueMemory(), 0
-	if e.memory != 0 { // bytes that commands have added count in full toward maxmemory
+	// Only the growth caused by decompression is exempt from maxmemory. Bytes that commands have added count in full.
+	if e.memory != 0 {
 		spared = max(memory-int(e.memory)-max(length-int(e.length), 0), 0)
 	}
 	it.keepEdit(memory, spared)
@@ -143,11 +146,12 @@ func (it item) endOverwrite() {
 	it.compress(it.length())
 }
 
-// maxSkipped limits how many recently used values limitEdits skips. After that, it cools those too.
+// maxSkipped limits how many recently used values a series of coolNext calls skips. After that, it cools those too.
 const maxSkipped = 16
 
-// limitEdits is called after a call has added edit.debt bytes to the warm pool. If the pool is full, it cools that many
-// bytes of the store's values, which it picks with the CLOCK algorithm.
+// limitEdits is called after a call has added edit.debt bytes to the warm pool. While the pool is over its size, it
+// cools values that it picks with the CLOCK algorithm. It stops once it has freed that many bytes, or the store is down
+// to its guaranteed share.
 func (st *store) limitEdits() {
 	w, e, pool := &st.compression.warm, &st.compression.edit, st.warmPool()
 	limit := max(w.bytes-e.debt, st.ownWarmBytes())
@@ -195,7 +199,8 @@ func (st *store) cool(v *warmValue, compress func(item, *dictcodec.Dictionary)) 
 	if planned != d && z.long == long {
 		compress(it, planned)
 	}
-	if z.long == long { // otherwise continueLong removes the warmValue when it finishes
+	// If compression was deferred because the value is long, continueLong removes the warmValue instead.
+	if z.long == long {
 		st.forgetWarm(cell)
 	}
 	return work

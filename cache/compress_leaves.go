@@ -9,12 +9,13 @@ import (
 	"duva/cache/types"
 )
 
-// Large containers are compressed leaf by leaf. That applies to every leaf of a hash with few fields, and to every leaf
-// of a list except the first and last. This file decides when to compress, and compress_blocks.go defines the format.
+// A large container is a tree whose leaves hold the elements, and it is compressed leaf by leaf. Only lists and hashes
+// with few fields are eligible, and a list's first and last leaves are skipped. This file decides when to compress, and
+// compress_blocks.go defines the format.
 const (
-	fewFields    = 512 // the maximum number of fields in a small hash
+	fewFields    = 512 // a hash with more fields is not eligible
 	shortestLeaf = 256
-	longestLeaf  = longestCompressed + 4<<10 // leaves room for a field name
+	longestLeaf  = longestCompressed + 4<<10 // the extra 4 KiB is for a field name
 
 	// maxLeafPasses limits the queue of containers waiting to be compressed. When it is full, a recompression pass over
 	// the whole store finds the rest.
@@ -33,7 +34,7 @@ func (z *compression) takeChanges() leafChanges {
 	return changes
 }
 
-// hasFewFields reports whether a large hash is eligible for compression.
+// hasFewFields reports whether a large hash has few enough fields and bytes to be eligible for compression.
 func hasFewFields(v *types.Container) bool { return visitIfFewFields(v, func(types.Leaf) {}) }
 
 // visitIfFewFields is like hasFewFields, but also calls visit for each raw leaf, which saves the caller a second pass.
@@ -42,8 +43,8 @@ func visitIfFewFields(v *types.Container, visit func(types.Leaf)) bool {
 	return v.Len() <= fewFields && v.RawLeaves(visit) <= longestLeaf
 }
 
-// coversLeaves reports whether the raw leaves of a large hash or list should be compressed. There is no minimum length
-// for lists, because a mostly drained list would then need more memory after a restart.
+// coversLeaves reports whether the raw leaves of a large hash or list should be compressed. Lists have no minimum
+// length. If they did, a mostly drained list would be raw after a restart, and need more memory than before.
 func (it item) coversLeaves(v *types.Container) bool { return it.kind() == KindList || hasFewFields(v) }
 
 // isEnd reports whether leaf is the first or last in its list, where pushes and pops happen.
@@ -101,7 +102,7 @@ func (it item) keepRawLeaves(v *types.Container, expandedBy int) {
 	}
 }
 
-// compressChanges compresses the leaves of a list that a command has added or expanded.
+// compressChanges compresses the leaves of a list that a command has added or decompressed.
 func (it item) compressChanges(v *types.Container) {
 	z := it.d.st.compression
 	changes := z.takeChanges()
@@ -133,14 +134,17 @@ func (it item) compressChanges(v *types.Container) {
 	}
 }
 
-// leafPass recompresses a container's leaves in slices, using the dictionary from the current plan.
+// leafPass recompresses a container's leaves a few at a time, using the dictionary from the current plan.
 type leafPass struct {
 	itemName
-	rank   int
-	gained bool // this pass changed a leaf; pops shift a list's ranks, so it needs another pass
+	rank int
+	// needsRepeat is set if the pass has changed a leaf, or the container was queued again. A list then gets another
+	// pass, because pops shift its ranks (element indexes), which can make a pass skip leaves.
+	gained bool
 }
 
-// queueLeafPass defers the compression of a large container, starting at rank, to later slices.
+// queueLeafPass queues a large container to be compressed in the background, starting at the element with the given
+// rank.
 func (it item) queueLeafPass(rank int) {
 	z := it.d.st.compression
 	i := slices.IndexFunc(z.leafPasses, func(s leafPass) bool { return s.is(it) })
@@ -206,7 +210,8 @@ func (it item) leafDictionary() (d *dictcodec.Dictionary) {
 // containerSizes estimates the memory of a container's blocks, both uncompressed and as stored.
 func (it item) containerSizes() (raw, stored int) {
 	v := it.container()
-	// The leaves of a hash that wraps a cached page vary too much in size to extrapolate from one of them.
+	// A hash with few fields often holds a whole web page and some short metadata. Its leaves vary too much in size to
+	// extrapolate from one of them.
 	if it.d.st.compression != nil && it.kind() == KindHash && v.Len() <= wrapperFields {
 		return v.Sizes()
 	}

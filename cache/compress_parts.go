@@ -11,31 +11,33 @@ import (
 
 // Commands can read and modify a few bytes of a long compressed string without decoding all of it:
 //
-//   - A read locates the symbols that it needs with a seek index (dictcodec.Index), which the first such read builds.
-//     Reads don't modify the record, and seek indexes don't count toward maxmemory.
-//   - An edit is appended to an edit log after the compressed bytes; see dictcodec.Edited and slotUse. The string is
-//     decoded only when the record has no room for more edits, so all of them share that cost. The space that the log
-//     adds to a record doesn't count toward maxmemory either, or it would make a full server reject writes.
+//   - A read finds its place in the compressed bytes with a seek index (dictcodec.Index), which the first such read
+//     builds. Reads don't modify the record, and seek indexes don't count toward maxmemory.
+//   - An edit is appended to an edit log after the compressed bytes; see dictcodec.Edited and slotUse. The string
+//     doesn't have to be decoded until the record has no room for more edits, so all of them share that cost. The space
+//     that the log adds to a record doesn't count toward maxmemory either, or it would make a full server reject
+//     writes.
 const (
 	shortestInParts = 2 << 10 // a shorter string can be recompressed in a few microseconds
 
 	// A record grows to hold its edit log only while the log is under 1/editsPart of the compressed size.
 	editsPart = 32
 
-	// A value with fewer than keptIndexFrom compressed bytes builds a temporary seek index on each read. This keeps
-	// cached indexes within 1/32 of the compressed size.
+	// A value with fewer than cachedIndexThreshold compressed bytes builds a temporary seek index on each read. This
+	// keeps cached indexes, including their overhead, within about 1/32 of the compressed size.
 	keptIndexFrom = 4 << 10
 	indexOverhead = 64
 
 	// Seek indexes and edit logs together may use an extra 1/allowancePart of the size of the warm pool, which holds
-	// decompressed values (see compress_warm.go). Edit logs may use half of that. Together with ownPart and hotPart,
-	// this adds up to the 3/5 overshoot that a node allows for. Once the allowance is used up, each read builds a
-	// temporary index, and edits may use only the slack in their record.
+	// decompressed values (see compress_warm.go). Edit logs may use half of that. Once the allowance is used up, new
+	// seek indexes are not cached, and edits may use only the slack in their record.
+	//
+	// The node allows the pool to overshoot by 3/5, which is 1/ownPart + 1/hotPart + 1/allowancePart.
 	allowancePart = 10
 	minAllowance  = 512 << 10 // bytes, for all owners together
 
-	// After maxExtensions calls to extend, the next string is made raw instead. This lets a busy string into a full
-	// pool.
+	// After item.extend has recompressed the end of a string maxExtensions times in a store, it declines the next edit,
+	// so that string is decompressed. This lets a frequently edited string become warm even if the pool is full.
 	maxExtensions = 15
 )
 
@@ -113,12 +115,13 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 	}
 }
 
-// countPartialRead records a partial read, and gives a frequently read string a decoded copy. If the cache is full, the
-// string must be hot to get one. If the pool is full, a string with an edit log gets no copy, because the next edit
-// would drop it.
+// countPartialRead records a partial read, and gives a frequently read string a decoded copy. In a full cache, that
+// takes more reads (hotUses). If the pool is full, a string with an edit log gets no copy, because the next edit would
+// drop it.
 func (st *store) countPartialRead(c *compressedCell) {
 	uses := hotUses
-	if st.poolHolds(st.firstWarmPool() + c.length()) { // the pool has borrowed free memory, so the cache is not full
+	// If the pool has more room than its initial size, it has borrowed free memory, so the cache is not full.
+	if st.poolHolds(st.firstWarmPool() + c.length()) {
 		uses = warmUses
 	}
 	if st.compression.warm.countUse(c.name) >= uses && (!c.slot().edited || st.poolHolds(c.length())) {
@@ -189,7 +192,7 @@ func (w *warmValues) forgetSeekIndex(cell cellID) {
 }
 
 // editPart applies e to a string while keeping it compressed. If it returns false, the caller must edit the raw string
-// instead. The caller must have called touch.
+// instead. The caller must have called dict.touchItem.
 func (it item) editPart(e dictcodec.Edit) (ok bool) {
 	c, ok := it.inParts()
 	if !ok {
@@ -280,7 +283,9 @@ func (it item) logEditInCopy(c *compressedCell, e dictcodec.Edit, length int) bo
 	// Edit logs can't be released when the cache fills up, so their allowance ignores any free memory that the pool has
 	// borrowed.
 	mayGrow := z.warm.editLogBytes < st.partsAllowance(st.firstWarmPool())/2
-	if !mayGrow { // slack is zeroed, so counting trailing zeros avoids most copies that wouldn't fit
+	// The log has to fit in the record's slack. Slack is zeroed, so counting the trailing zeros rules out most edits
+	// that wouldn't fit, without copying the value first.
+	if !mayGrow {
 		maxLog = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
 	}
 	if len(v.Edits)+e.Size() > maxLog || !z.takesUse(use) {
@@ -298,8 +303,9 @@ func (it item) logEditInCopy(c *compressedCell, e dictcodec.Edit, length int) bo
 	return true
 }
 
-// extend recompresses the tail of a string, with e and all logged edits applied. It returns false if making the string
-// raw is better, because the pool has room for it or because most of it would have to be recompressed anyway.
+// extend recompresses the tail of a string, with e and all logged edits applied. It returns false if that fails or if
+// making the string raw is better: the pool has room for it, most of it would have to be recompressed anyway, or
+// maxExtensions has been reached.
 func (it item) extend(c *compressedCell, e dictcodec.Edit, length int) (ok bool) {
 	st, z, v := c.in, c.in.compression, c.value()
 	unchanged := min(v.Unchanged(), e.At)

@@ -50,7 +50,8 @@ func (s *Space) LimitWarmValues(bytes int) (freed, more bool) {
 		return false, false
 	}
 	z.warm.pool = max(bytes, 1)
-	if z.warm.bytes != z.warm.published { // a smaller pool needs a more precise total
+	// publishWarm's threshold depends on the pool's size, so a deferred change may now exceed it.
+	if z.warm.bytes != z.warm.published {
 		st.publishWarm()
 	}
 	if st.seekIndexRoom() < 0 {

@@ -8,11 +8,11 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// valueSurvey samples a store's values, weighted by their memory. It reads a minimum number of pages, and then
-// continues until the sample accounts for the store's memory. This finds even a single large list among millions of
-// counters.
+// valueSurvey picks a sample of a store's values, weighted by their memory. It reads a minimum number of hash table
+// pages, and then continues until the memory extrapolated from them is close to the store's actual memory. This finds
+// even a single large list among millions of counters.
 type valueSurvey struct {
-	number int // Trainer.steps + 1, or 0 before the first survey
+	number int // identifies the survey as Trainer.steps + 1; 0 before the first one
 	ended  bool
 
 	walk   pageWalk
@@ -30,13 +30,13 @@ type surveyPick struct {
 
 // These limits are for all owners (shard actors) together.
 const (
-	surveyPages = 128  // minimum
-	surveyPicks = 1400 // target; at three times as many, every other pick is dropped
+	surveyPages = 128  // minimum number of pages to read
+	surveyPicks = 1400 // target number of picks; at three times as many, the stride is doubled
 )
 
-// pageWalk visits every page once. A page holds keys from a single database and shard, and pages for the same ones tend
-// to be allocated together. The walk therefore uses a golden-ratio stride, which spreads any part of it evenly over all
-// pages.
+// pageWalk visits every page once. A page holds keys from a single database and shard, and neighboring pages tend to
+// belong to the same database and shard. The walk therefore uses a golden-ratio stride, so that even a partial walk is
+// spread evenly over all pages.
 type pageWalk struct{ at, step, end, visited uint32 }
 
 func newPageWalk(from, end uint32) pageWalk {
@@ -62,7 +62,7 @@ func (w *pageWalk) next() (pn uint32) {
 	return w.at
 }
 
-// surveyValues runs one slice of the survey, and reports whether more are needed.
+// surveyValues runs one slice (a short, bounded step) of the survey, and reports whether more are needed.
 func (st *store) surveyValues(t *Trainer) (more bool) {
 	z, s := st.compression, &st.compression.learning.survey
 	minPages := max(surveyPages/st.layout.Owners, 1)

@@ -7,8 +7,8 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// recompressionPass visits every item in a store after the plan that assigns dictionaries to values has changed, and
-// recompresses the item with its new dictionary.
+// recompressionPass visits every item in a store, and recompresses it with the dictionary that the current plan assigns
+// to it. A pass starts when the plan has changed, or when the queue of leaf passes overflows.
 type recompressionPass struct {
 	runs  bool
 	next  uint64 // next table slot to visit, numbered across all pages
@@ -16,7 +16,7 @@ type recompressionPass struct {
 	again bool   // this is the second pass, for items that moved to already visited pages
 }
 
-// Work is measured in bytes of values. One slice takes about 0.2 ms.
+// Background work runs in short steps called slices, and is measured in bytes of values. One slice takes about 0.2 ms.
 const (
 	compressionSlice = 12 << 10
 	visitWork        = 16 // the cost of looking at one item
@@ -67,7 +67,7 @@ func (z *compression) waits() bool {
 
 // itemName identifies an item so that it can be found again after it has moved.
 type itemName struct {
-	hash uint32 // place.hash
+	hash uint32 // the hash in the item's table entry
 	dict *dict
 	key  []byte
 }
@@ -130,7 +130,8 @@ func (st *store) continueLong() (work int) {
 	return compressionSlice
 }
 
-// recompressNext advances the recompression pass by one place, and returns the length of the value that it processed.
+// recompressNext advances the recompression pass by one step, and returns the length of the value that it processed, if
+// any.
 func (st *store) recompressNext() (bytes int) {
 	z := st.compression
 	pn, i := uint32(z.pass.next/pagePlaces), uint32(z.pass.next%pagePlaces)
@@ -182,8 +183,8 @@ func (it item) recompress() (bytes int) {
 	return min(it.length(), longestCompressed)
 }
 
-// keeps reports whether recompression should skip values that use d. While a snapshot is loading, its dictionaries may
-// be newer than the plan.
+// keeps reports whether recompression should skip values that use d. That includes any snapshot's dictionary while
+// snapshots are still loading, because the plan may not know about it yet.
 func (z *compression) keeps(d *dictcodec.Dictionary) bool {
 	return z.plan.Keeps(d) || d.Loaded() && z.learning.loading > 0
 }

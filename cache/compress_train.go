@@ -23,7 +23,8 @@ type Trainer struct {
 	forget  bool
 }
 
-// learning is a store's state for dictionary training.
+// learning is a store's state for dictionary training. Each round begins with a survey of the values (see valueSurvey),
+// and then collects samples for any dictionaries that need to be trained.
 type learning struct {
 	bytes int // the store's share of the dictionaries' memory
 
@@ -31,7 +32,7 @@ type learning struct {
 	due      bool
 	forget   bool // the keys were flushed, or the mode changed
 	changed  bool // a recompression pass ended, or a dictionary lost its last value in this store
-	written  int  // bytes written since the last survey, after compression
+	written  int  // rough count of bytes written since the last survey, mostly after compression
 	surveyed int  // store.itemBytes at the last survey
 	saved    int  // bytes saved by compressing records, at the last survey
 	second   int64
@@ -45,7 +46,7 @@ type learning struct {
 	// Sample collection visits pages in the same order as the survey, so that it finds the same values.
 	collection int // Trainer.steps for the current collection
 	walk       pageWalk
-	place      uint32 // next place to visit in the walk's current page
+	place      uint32 // next table slot to visit in the walk's current page
 }
 
 // These limits are for all owners together.
@@ -73,7 +74,8 @@ func (s *Space) WantsTraining() bool {
 	return l.due || l.forget || z.mode == CompressLearned && (grown || displaced)
 }
 
-// everySecond checks the training triggers that could be true continuously, which limits them to one round per second.
+// everySecond checks the training triggers that could be true continuously. Checking them only once a second keeps them
+// from starting rounds back to back.
 func (l *learning) everySecond(st *store, second int64) {
 	size := st.itemBytes()
 	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyWrites/st.layout.Owners
@@ -84,8 +86,8 @@ func (l *learning) everySecond(st *store, second int64) {
 	}
 }
 
-// loadPause is how many seconds may pass between loading one shard's snapshot and the next. After that, rarely used
-// dictionaries are retired.
+// loadPause is how many seconds we wait for the next shard's snapshot before assuming that loading has finished. Rarely
+// used dictionaries are retired only after that.
 const loadPause = 10
 
 func (l *learning) noteLoad() { l.loading, l.arrived = loadPause, true }
@@ -180,7 +182,8 @@ func (it item) collect(t *training.Trainer) (bytes int) {
 		return described.Raw
 	}
 	v, step := it.container(), 1
-	if described.Form == training.List { // one list may have to supply all samples, or be one of thousands
+	// Spread the samples over all lists, because there may be just one or thousands.
+	if described.Form == training.List {
 		step = t.Spacing()
 	}
 	for rank := 0; rank < v.Len() && !t.Full(); {

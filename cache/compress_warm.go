@@ -6,14 +6,16 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// Frequently used values are "warm": they are kept decompressed so that commands don't have to decode them.
+// Frequently used values are "warm": they are kept decompressed so that commands don't have to decode them. A value
+// "cools" when it stops being warm.
 //
 //   - A value or leaf that is read repeatedly gets a decoded copy, so reads never modify a record.
-//   - A value that is written stays raw, and is compressed when it cools; see compress_edits.go.
+//   - A value that is edited stays raw, and is compressed when it cools; see compress_edits.go.
 //
 // The extra memory does not count toward maxmemory, so it never causes an eviction or an OOM error. Instead, it comes
-// from a pool that all owners (shard actors) share (see compress_pool.go). ownPart and hotPart together can exceed the
-// pool by half. When the pool is full, reads keep no copy, and an edit cools other values.
+// from a pool that all owners (shard actors) share; see compress_pool.go. When the pool is full, an edit cools other
+// values, and a read keeps a copy only if the value is "hot", that is, read very often. The two allowances below,
+// ownPart and hotPart, can together exceed the pool's size by half.
 const (
 	ownPart      = 4   // each owner is guaranteed an equal share of 1/4 of the pool, to keep its last edits
 	hotPart      = 4   // hot values may exceed the pool by 1/4
@@ -24,8 +26,8 @@ const (
 	warmUses = 2
 	hotUses  = 1<<useBits - 1
 
-	// A warm value cools after this many idle seconds. The short timeout applies to a value that was only edited once,
-	// and to all values while the pool is full.
+	// A warm value cools after this many idle seconds. The short timeout applies to a value that has not been used
+	// since the edit that made it warm, and to all values while the pool is nearly full.
 	shortWarmth = 2
 	longWarmth  = 10
 )
@@ -40,7 +42,7 @@ type warmValue struct {
 	copy    []byte // immutable, so replies and snapshots may retain it
 	lastUse uint32 // warmValues.second at the last access
 	reused  bool
-	marked  bool  // accessed since the clock hand in limitEdits last passed it
+	marked  bool  // accessed since the clock hand in coolNext last passed it
 	bytes   int32 // charged to the pool
 
 	// The remaining fields apply only to raw records.
@@ -55,16 +57,16 @@ type warmValues struct {
 	index cellIndex
 	found cellSlot // index entry for the last result of find
 
-	bytes, spared int // sums of the warmValue fields
+	bytes, spared int // sums of these fields over every warmValue; spared also includes editLogBytes
 	outside       int // bytes outside the slabs and blobs: copies, seek indexes and overhead
 	records       int // number of raw records, as opposed to copies
 
-	seekIndexes  map[cellID]dictcodec.Index // see allowancePart
+	seekIndexes  map[cellID]dictcodec.Index // for partial reads; see compress_parts.go
 	indexBytes   int                        // total size of seekIndexes
 	indexRefused bool                       // an index could not be cached for lack of room
-	editLogBytes int                        // sum of grownForNotes; included in spared
+	editLogBytes int                        // memory that edit logs add to their records
 
-	total     *atomic.Int64 // approximate sum of bytes over all owners
+	total     *atomic.Int64 // approximate sum of the bytes field over all owners
 	published int           // this store's contribution to total
 	pool      int           // set by LimitWarmValues; 0 until then
 
@@ -81,8 +83,8 @@ const (
 	useBits  = 4
 )
 
-// countUse records an access to a cold value, and returns its number of recent accesses including this one. name
-// identifies the value, but need not be unique.
+// countUse records an access to a cold value, and returns its number of recent accesses including this one. The name
+// argument identifies the value, but need not be unique.
 func (w *warmValues) countUse(name uint32) int {
 	if w.uses == nil {
 		w.uses = new([1 << usesBits]uint16)
@@ -139,7 +141,7 @@ func (st *store) warmRoom() int {
 	return st.warmPool() - int(w.total.Load()) - (w.bytes - w.published)
 }
 
-// warms records an access to a cold value, and reports whether the value should become warm.
+// shouldWarm records an access to a cold value, and reports whether the value should become warm.
 func (st *store) warms(name uint32, length int) bool {
 	w := &st.compression.warm
 	if w.blind {

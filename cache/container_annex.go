@@ -8,8 +8,8 @@ import (
 	"duva/cache/types"
 )
 
-// annexBytes bounds the size of a container that is not in an annex, and therefore how much RENAME has to copy. Each
-// annex has about 300 KiB of free cells.
+// A container moves into its own arena (an annex) before it grows beyond annexBytes, which limits how much RENAME has
+// to copy between shard actors. Each annex has about 300 KiB of free cells.
 const annexBytes = 4 << 20
 
 // annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners (shard actors)
@@ -25,7 +25,7 @@ type annexes struct {
 // annex is a per-container arena: a store without keys that holds the blocks of a single container. RENAME can hand it
 // to another owner without copying.
 type annex struct {
-	containers // only its blocks are used
+	containers // used only to allocate blocks
 	owner      *annexes
 	id         uint32    // unique among the annexes that its owner has had; never 0
 	counted    footprint // this annex's contribution to annexes.total
@@ -187,10 +187,12 @@ func (x *annexes) adopt(a *annex) {
 }
 
 // handOver moves a key's large container to another store. It returns the value to store there, which is valid until
-// the next begin. The caller must have called touch, and must disown the item.
+// the next call to containers.begin. The caller must call dict.touchItem before, and item.disown afterwards.
 func (it item) handOver(k *Key, to *store) []byte {
 	st := it.d.st
-	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool { // a job may know the container by an earlier key
+	// A job (a long call that runs in slices) may have built unpublished changes to the container. If one of a job's
+	// keys has changed, the container may have been renamed since, so comparing key hashes is not enough.
+	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool {
 		return j.built && (j.changed.Load() || slices.Contains(j.hashes, k.Hash))
 	})
 	v := st.containers.begin(st.value(it.s))

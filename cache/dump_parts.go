@@ -49,8 +49,8 @@ func Partable(args [][]byte) bool {
 }
 
 // InParts splits a long command, which must be Partable, into short commands that together have the same effect. Their
-// keys are in the same slot as the original key. Only the last command changes that key, and it fails if any earlier
-// one failed. The commands alias args.
+// keys are in the same slot as the original key. Only the last command changes that key, and it fails if any part is
+// missing. The commands alias args.
 func InParts(args [][]byte) (commands [][][]byte) { return new(Layout).InParts(args) }
 
 // InParts is like the package-level InParts, but uses this layout's slots.

@@ -26,7 +26,8 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 		form = replicacmd.Values
 	case form == replicacmd.Described, e.Mark() != began:
 		form = replicacmd.Described
-	case c.Reply.Failed(c.From, c.To): // the call did only part of its work, or its reply was too long
+	// The call changed keys despite its error: it did only part of its work, or its reply was too long.
+	case c.Reply.Failed(c.From, c.To):
 		form = replicacmd.Values
 	}
 	written := s.writeAs(form, c, e, &e.changes[first].Key)
@@ -65,7 +66,9 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 	case replicacmd.Pop:
 		e.Pop(c.Cmd.Name, c.Args, k.Bytes)
 	case replicacmd.Members:
-		if !s.locate(c.DB, k).ok() { // the key is gone, and part of a long reply may not have been encoded yet
+		// The removed members are taken from the reply. If the key is gone, part of a long reply may not have been
+		// encoded yet, so fall back to deleting the key.
+		if !s.locate(c.DB, k).ok() {
 			return false
 		}
 		e.RemoveMembers(k.Bytes, c.Reply.AppendRange(e.reply[:0], c.From, c.To))
@@ -156,7 +159,9 @@ func (e *collector) writeFields(c *Call, it item, withValues bool) {
 		switch value, deadline, stored := getField(&v, fields[i], 0); {
 		case !stored:
 			deleted = append(deleted, fields[i])
-		case withValues || deadline == 0: // Redis ignores HPERSIST if the field has expired by its own clock
+		// Remove a TTL by setting the field again, because Redis ignores HPERSIST if the field has expired by its own
+		// clock.
+		case withValues || deadline == 0:
 			e.SetField(key, fields[i], value, deadline)
 		default:
 			e.ExpireField(key, fields[i], deadline)
@@ -188,8 +193,8 @@ func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 // them into commands.
 
 // SendEffects passes the effects of all later writes to a sink, before the owners (shard actors) of their keys are
-// released. A nil sink turns this off. The Space must include all shards. Items created by Load or deleted by Clear are
-// not sent.
+// released. A nil sink turns this off. The Space must include all shards. Items created by Space.Load or deleted by
+// Space.Clear are not sent.
 func (s *Space) SendEffects(to replicacmd.Sink) {
 	for _, st := range s.stores {
 		st.tap = nil
@@ -209,7 +214,7 @@ func (s *Space) tapped() bool { return s.stores[0].tap != nil }
 // tap connects a store to a collector. The collector can't live in a Space, because goroutines share Spaces. A
 // goroutine that holds several stores lends the first store's collector to the others.
 type tap struct {
-	lent *collector // nil if no write is running
+	lent *collector // the collector that is held for this store, or nil
 	own  collector
 }
 
@@ -231,7 +236,7 @@ type collector struct {
 type change struct {
 	Key
 	db      int
-	retimed bool // only the expiration time changed, and not because of the command itself
+	retimed bool // Space.retime changed only the expiration time, as a side effect of the command
 }
 
 // keptChanges limits the capacity of the changes slice that a collector reuses between calls. A larger one is dropped.
@@ -312,8 +317,8 @@ func (s *Space) lendTo(c *Call, e *collector) {
 	s.eachStore(c, func(st *store) { e.lend(st.tap) })
 }
 
-// runCollected wraps run for a call that may change keys. A job (a long call that runs in slices) changes keys only in
-// its last slice.
+// runCollected wraps Space.run for a call that may change keys, and writes its effects when it completes. A job (a long
+// call that runs in slices) changes keys only in its last slice, so its earlier slices have nothing to write.
 func (s *Space) runCollected(c *Call) {
 	e := s.storeOf(c).tap.hold()
 	if len(e.taps) < len(s.stores) {
@@ -357,8 +362,8 @@ func (st *store) effects() *replicacmd.Writer {
 	return &e.Writer
 }
 
-// noteChange records that the running call changed a key. It ignores changes made outside a call, because those belong
-// to a Loan and are undone immediately.
+// noteChange records that the running call changed a key. It ignores changes made outside a call, such as the temporary
+// ones for a Loan.
 func (st *store) noteChange(db int, k *Key, retimed bool) {
 	e := st.collecting()
 	if e == nil {

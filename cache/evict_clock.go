@@ -2,7 +2,7 @@ package cache
 
 // A stamp records an item's last access time in the 24 clock bits of its table entry (place). Seconds would be too
 // coarse for a small or busy cache that turns over all its keys in a few seconds, where the newest key would be as
-// likely to be evicted as any other. Milliseconds would wrap around after five hours. So recent accesses get fine
+// likely to be evicted as any other. Milliseconds would wrap around in under five hours. So recent accesses get fine
 // stamps, and older ones coarse stamps:
 //
 //	0 .. 2^19-1       fine: 8 ms ticks in the current or previous period; a period lasts 35 minutes
@@ -18,7 +18,9 @@ const (
 	fineStamps    = 2 * periodTicks
 	coarseSeconds = 1<<24 - fineStamps
 
-	agingSweeps = 1024 // sweeps needed to age all pages; at the lowest rate, a period has twice as many
+	// agingSweeps is the most expiration sweeps that it takes to convert all pages. Even at the lowest sweep rate, a
+	// period has twice as many.
+	agingSweeps = 1024
 )
 
 // stamp returns the stamp for an access at time now.

@@ -70,12 +70,12 @@ func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, byte
 	return visited
 }
 
-// Sampled returns how many items Coldest and Coldness have rated so far, as a measure of their work. The Space must
+// Sampled returns how many items all searches for victims have rated so far, as a measure of their work. The Space must
 // have a single owner.
 func (s *Space) Sampled() int { return s.stores[0].found.rated }
 
-// probeVictims is how many victims Space.Coldness looks for. It rates the last of them, so that one outlier doesn't
-// determine the result.
+// probeVictims is how many victims Space.Coldness looks for, so that one outlier doesn't determine the result. It rates
+// the last of them or, under LHD, the one that lhdStore.decisive picks.
 const probeVictims = 4
 
 // Coldness returns the coldness of the items that Coldest would find in a shard, or in AllShards.

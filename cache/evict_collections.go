@@ -7,11 +7,11 @@ import (
 )
 
 // An application reloads a cached value after a miss, but it can't reload a collection (a set, sorted set, list or
-// stream). Losing a set of tags leaves stale entries, and losing a queue loses jobs. So when LHD picks a collection,
-// the oldest sampled key is evicted instead, which may be the collection itself. LRU would also have evicted the oldest
-// key in a full cache by now.
+// stream). Losing the set that lists a tag's cache entries leaves those entries stale, and losing a queue loses jobs.
+// So when the LHD policy picks a collection, the oldest sampled key is evicted instead, which may be the collection
+// itself. That is no worse than LRU, which would also evict the oldest key.
 //
-// It would be simpler to protect collections for a fixed time. But then entries would outlive their tags, and many
+// It would be simpler to protect collections for a fixed time. But then entries would outlive their tag sets, and many
 // unread collections would push out keys that LRU keeps. With the rule above, such a cache just behaves more like LRU.
 
 // collection reports whether the item is a set, sorted set, list or stream.
@@ -63,8 +63,8 @@ func (l *lhdStore) replaceCollections() {
 			oldest = oldest[1:]
 		}
 	}
-	// Other owners have older keys. Fall back to our oldest ones, which count as protected because their scores are
-	// just their ages.
+	// If nothing is left, other owners have older keys. Fall back to our oldest ones anyway. Their scores are just
+	// their ages, so they count as protected and are evicted only as a last resort.
 	if found.n == 0 {
 		found.n = copy(found.best[:], oldest)
 	}
@@ -76,7 +76,7 @@ func (l *lhdStore) needsReplacement(c candidate) bool {
 }
 
 // minOldAge returns the age at which a key counts as one of the oldest across all owners, with a margin for sampling
-// error.
+// error. It never exceeds the longest protection age (see evict_promises.go).
 func (m *sharedModel) minOldAge() uint64 {
 	oldest := uint32(0)
 	for _, l := range m.stores {

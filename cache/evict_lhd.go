@@ -32,8 +32,9 @@ type lhdStore struct {
 	tag      uint32 // already shifted into position; see chooseTag
 	afterLFU bool   // untagged items hold an LFU counter instead of a stamp
 
-	// Counts not yet reported to the shared model. progress is how far they advance its logical clock, which is
-	// measured in ticks. If the model stays locked until the slices are full, further cells are dropped.
+	// Counts not yet reported to the shared model. progress is how far they advance the model's logical clock, which is
+	// measured in ticks. hits and seen hold the lhd.Cell (class and age bucket) of each key that was hit or swept. If
+	// the model stays locked until the slices are full, further hits are dropped and the sweep pauses.
 	progress     int
 	evictedBytes int64
 	hits, seen   []lhd.Cell
@@ -49,10 +50,10 @@ type lhdStore struct {
 	groupDebt, historyDebt int
 	nextGroup              uint32 // numbered across all pages
 
-	recentCost float32 // see expectsBetter
+	recentCost float32 // highest cost per hit in recent searches, with decay; see expectsBetter
 
 	careful, resting int         // countdowns; see carefulSearches and restedSearches
-	proposed         []candidate // see propose
+	proposed         []candidate // candidates that are waiting for addProposed
 
 	oldest candidates    // oldest keys in the current search, scored by age; see replaceCollections
 	oldAge atomic.Uint32 // the lowest of those ages in the last search
@@ -89,8 +90,9 @@ func (st *store) setLHD(shared *sharedModel) {
 	}
 }
 
-// chooseTag returns the quarter of the clock bits' range that follows the one that the current policy is using. That
-// policy has not used it for at least 22 days. The first quarter is skipped, because it holds the fine stamps.
+// chooseTag returns the quarter of the clock bits' range that follows the one that the current policy is using. It
+// skips the first quarter, which holds the fine stamps (see evict_clock.go). The current policy has not used the chosen
+// quarter for at least 11 days.
 func (st *store) chooseTag() uint32 {
 	var s place
 	s.setClock(coarseStamp(st.sweepNow))
@@ -162,8 +164,8 @@ func (l *lhdStore) missed(db int, k *Key) (evicted bool) {
 	return evicted
 }
 
-// missedHere records a miss by a call on this replica. If the key had been evicted, it also lists the miss for the
-// other replicas.
+// missedHere records a miss by a call on this replica. If the key had been evicted, it also adds the miss to the list
+// of reads that is sent to the other replicas.
 func (l *lhdStore) missedHere(c *Call, k *Key) {
 	if c.Marks&NoTouch == 0 && !k.awaited && l.missed(c.DB, k) {
 		l.st.reads.add(c.DB, k.Bytes, missedRead)
@@ -175,11 +177,12 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 	switch {
 	case s == nil:
 		l.missed(r.db, &r.Key)
-	case r.counter == missedRead: // the client stored the key after its miss
+	case r.counter == missedRead: // the read was a miss, and the client has stored the key since
 		l.hitBeforeWrite(r, s)
 	default:
 		// A client that reads a session writes it back immediately, and the write reaches us through the log before the
-		// read list does.
+		// report of the read does. So if the item was just written, count the read against its earlier state, and then
+		// redo the write.
 		state, tagged := l.state(s)
 		if !tagged || !state.JustWritten(l.shared.tick()) || !l.hitBeforeWrite(r, s) {
 			l.hit(s)
@@ -240,7 +243,8 @@ func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 	if state.Age(now) == 0 {
 		return
 	}
-	if l.st.reads.bytes != nil { // another replica may still report a read of the old value
+	// Save the old state, because another replica may still report a read of the old value; see hitBeforeWrite.
+	if l.st.reads.bytes != nil {
 		l.history.Deleted(historyKey(db, k), state)
 	}
 	l.advance(lhd.HitProgress)
@@ -311,12 +315,12 @@ func (l *lhdStore) publishSize() {
 	l.shared.bytes.Add(int64(bytes - l.bytes))
 	l.keys, l.bytes = keys, bytes
 	l.meanBytes, l.tickProgress = int(l.shared.meanBytes()), lhd.TickProgress(int(all))
-	// Together, the stores hold back at most half a tick of progress. The cap keeps reports frequent enough that each
-	// has room for the cells of the sweep work that has become due.
+	// Report often enough that all stores together hold back at most half a tick of progress. The cap keeps the sweep
+	// work between two reports small enough to fit in one.
 	l.reportAt = min(max(1, l.tickProgress/l.st.layout.Owners/2), reportedCells/4)
 	l.reportUsesAt = l.reportAt
 	// With few keys, nearly every access would take the shared lock. A cache that is far from full doesn't need such
-	// precise ages.
+	// precise ages, so it reports accesses less often.
 	if !l.evicted && l.shared.bytes.Load() < l.st.eviction.Limit/emptyPart {
 		l.reportUsesAt = reportedCells / 4
 	}
@@ -383,9 +387,9 @@ func (l *lhdStore) catchUp(now Millis) {
 	}
 }
 
-// scoreAgeBits is the width of the age field in an LHD score. The score holds the cost of a hit, in byte-ticks, as
-// float32 bits above the item's age. Of two items with equal cost, the older is therefore evicted first. A protected
-// item (see evict_promises.go) has a cost of 0.
+// scoreAgeBits is the width of the age field, which is the low part of an LHD score. The high part holds the float32
+// bits of the cost of a hit: the item's size times the expected ticks per hit. Of two items with equal cost, the older
+// is therefore evicted first. A protected item (see evict_promises.go) has a cost of 0.
 const scoreAgeBits = 16
 
 // sampleGroup implements store.sampleGroup for LHD.
@@ -397,7 +401,8 @@ func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
 	}
 }
 
-// rateGroup scores the items in a group as candidates, and reports whether the group has any evictable items.
+// rateGroup scores the items in a group (eight entries of a page) as candidates, and reports whether the group has any
+// evictable items.
 func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	st, p, tick := l.st, l.st.pages.at(pn), l.shared.tick()
 	best, ages, protection := &st.found, uint32(0), l.shared.protection[0].Load()
@@ -425,7 +430,9 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 		switch {
 		case s.meta&metaDeadline != 0 && *st.minimum(pn) <= now && st.deadline(pn, i) <= now:
 			score = expiredScore
-		case !tagged && uint32(tick) < protection: // it may have been accessed just before LHD was enabled
+		// LHD was enabled so recently that the item's last access may still be within the protection age, so give it a
+		// cost of 0.
+		case !tagged && uint32(tick) < protection:
 			score = l.untaggedScore(s, now) & (1<<scoreAgeBits - 1)
 		case !tagged:
 			score = l.untaggedScore(s, now)
@@ -460,9 +467,12 @@ func (st *store) roughSize(pn, i uint32, s *place) int {
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
 	age := float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
 	cost := 4 * age * l.shared.meanBytes()
-	// After a quiet period, ticks are measured as very long, but the item must still be older than every tagged one.
+	// After a quiet period, ticks are measured as very long, which makes the age too low. Adding the ticks since LHD
+	// was enabled keeps the item older than every tagged one.
 	age += float32(l.shared.tick())
-	if age > oldestTick { // early ticks are measured as very short, so compress the age to keep the order
+	// Early ticks are measured as very short, so the age may not fit in the score. Scale high ages logarithmically,
+	// which keeps their order.
+	if age > oldestTick {
 		age = min(oldestTick*(1+float32(math.Log2(float64(age/oldestTick)))/4), untaggedAge)
 	}
 	return uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(age)
@@ -487,9 +497,9 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 	return found[len(found)-1]
 }
 
-// ownerStretch widens the range of ages over which a standalone node's owners (shard actors) compare their protected
-// keys. Collections and keys whose prefix uses little memory outlast the usual protection, and must still be evicted in
-// order of age.
+// A protected key's coldness grows with its age, up to the protection age. When a standalone node compares its owners
+// (shard actors), that cap is ownerStretch times higher. Collections and keys whose prefix uses little memory outlast
+// the usual protection, and must still be evicted in order of age.
 const ownerStretch = 8
 
 // coldness converts a score to milliseconds, the unit in which nodes compare shards, including with nodes that use LRU.

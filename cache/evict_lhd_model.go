@@ -29,8 +29,8 @@ type sharedModel struct {
 	computed lhd.Waits
 
 	began   [lhd.TurnTicks]Millis // ring buffer of the start times of recent ticks
-	known   lhd.Tick              // number of valid entries in began
-	timed   lhd.Tick              // the latest tick in began
+	known   lhd.Tick              // number of valid entries in tickStarts
+	timed   lhd.Tick              // the latest tick in tickStarts
 	timedAt Millis                // time of the last measureTicks call, or 0
 
 	times tickTimes // converts ages to idle times for RDB files
@@ -81,8 +81,9 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 // written.
 func (m *sharedModel) forgetTurnover() { m.adoptTurnover(nil) }
 
-// adoptTurnover is called when ages came from another replica. Replaying a log produces no hits, so this node's own
-// turnover has counted fewer ticks, and young keys would appear to have outlived their protection.
+// adoptTurnover takes over another replica's turnover, for keys whose ages came from that replica. Replaying a log
+// produces no hits, so this node's own turnover has counted fewer ticks, and young keys would appear to have outlived
+// their protection.
 func (m *sharedModel) adoptTurnover(stepAges []uint16) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
