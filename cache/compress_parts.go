@@ -288,7 +288,7 @@ func (it item) logEditInCopy(c *compressedCell, e dictcodec.Edit, length int) bo
 	if !mayGrow {
 		maxLog = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
 	}
-	if len(v.Edits)+e.Size() > maxLog || !z.takesUse(use) {
+	if len(v.Edits)+e.Size() > maxLog || !z.hasSlotForUse(use) {
 		return false
 	}
 	edited, ok := v.With(e)

@@ -201,7 +201,7 @@ func (ix *indexes) move(key []byte, from, to *shard) (work int) {
 // transfer moves the contents of all indexes from one home to a new one.
 func (ix *indexes) hand(from, to *shard) {
 	for _, x := range ix.all {
-		x.parts = reaching(x.parts, to.number)
+		x.parts = growToIndex(x.parts, to.number)
 		x.parts[to.number], x.parts[from.number] = x.parts[from.number], nil
 	}
 	ix.unbuilt = 0
@@ -217,7 +217,7 @@ func (x *storeIndex) used(shard int) *indexPart {
 
 func (x *storeIndex) part(shard int) *indexPart {
 	if x.used(shard) == nil {
-		x.parts = reaching(x.parts, shard)
+		x.parts = growToIndex(x.parts, shard)
 		x.parts[shard] = &indexPart{Index: search.NewIndex(x.def)}
 	}
 	return x.parts[shard]

@@ -10,19 +10,19 @@ package cache
 //	shardstamp shard, shardsame shard ...  see shard_stamp.go
 var Parts = []*Command{
 	&ClearShard,
-	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: inNamed(runDBSize)},
-	{Name: "shardrandomkey", Arity: 2, Flags: ReadOnly, Run: inNamed(runRandomKey)},
+	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: inShardView(runDBSize)},
+	{Name: "shardrandomkey", Arity: 2, Flags: ReadOnly, Run: inShardView(runRandomKey)},
 	{Name: "shardscan", Arity: -3, Flags: ReadOnly, Run: runShardScan},
 	{Name: "slotscan", Arity: -4, Flags: ReadOnly, Run: runSlotScan},
-	{Name: "shardstamp", Arity: 2, Flags: ReadOnly, Run: inPresent(runShardStamp)},
-	{Name: "shardsame", Arity: -6, Flags: ReadOnly, Run: inPresent(runShardSame)},
+	{Name: "shardstamp", Arity: 2, Flags: ReadOnly, Run: withShardStore(runShardStamp)},
+	{Name: "shardsame", Arity: -6, Flags: ReadOnly, Run: withShardStore(runShardSame)},
 }
 
 const errAbsent = "TRYAGAIN the shard is splitting: repeat the command"
 
-// inNamed wraps a command's function so that it sees only the shard whose number is the call's first argument. The
+// inShardView wraps a command's function so that it sees only the shard whose number is the call's first argument. The
 // caller must have validated that number.
-func inNamed(run func(*Space, *Call)) func(*Space, *Call) {
+func inShardView(run func(*Space, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])
 		if s.born(int(number)) == nil {

@@ -38,9 +38,9 @@ func (h *history) since(id, count uint64) (hashes []uint64, known bool) {
 	return hashes, true
 }
 
-// inPresent wraps a command's function so that it gets the store of the call's shard. The call fails if the shard
+// withShardStore wraps a command's function so that it gets the store of the call's shard. The call fails if the shard
 // doesn't exist yet or has split.
-func inPresent(run func(*Space, *store, *Call)) func(*Space, *Call) {
+func withShardStore(run func(*Space, *store, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])
 		if sh := s.born(int(number)); sh.present() {

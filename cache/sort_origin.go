@@ -115,7 +115,7 @@ func (l *sortLoads) guardSources(s *Space, c *Call, now Millis) {
 		delete(l.sources, k)
 		evictions := s.store(k).evicted
 		if it, exists := s.findAt(c.DB, k, now); exists {
-			it.look(trialOf(c, now))
+			it.look(dryRunOf(c, now))
 			l.sources[k] = evictions
 		} else if existed && evictions != before {
 			l.errReply = errSortLoads
@@ -170,8 +170,8 @@ func (s *Space) survey(first, end *Call, now Millis) {
 			l.missing = append(l.missing, k)
 		}
 	}
-	if calls := causesOf(first, end, s.SortsRows); len(calls) == 1 && calls[0].Cmd.Handler == nil {
-		s.trySort(trialOf(calls[0], now), func(k Key) bool {
+	if calls := withDependencies(first, end, s.SortsRows); len(calls) == 1 && calls[0].Cmd.Handler == nil {
+		s.trySort(dryRunOf(calls[0], now), func(k Key) bool {
 			note(k)
 			return false
 		})
@@ -195,7 +195,7 @@ func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patter
 		if c.Rehearsal == nil || c.DB != 0 {
 			return ""
 		}
-		isMissing = func(k Key) bool { return s.unforeseen(c, k) }
+		isMissing = func(k Key) bool { return s.isUnexpectedMiss(c, k) }
 	}
 	p := patternLookup{s: s, c: c}
 	for _, pattern := range patterns {
@@ -217,8 +217,8 @@ func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patter
 // c is in a list of calls whose head is the argument first. The calls ahead of c will run before it, and known is false
 // if their effect on the SORT can't be predicted.
 func (s *Space) PatternKeys(first, c *Call, now Millis, isMissing func(Key) bool) (known bool) {
-	calls := causesOf(first, c.Next, func(other *Call) bool { return other == c })
-	writes, trial := calls[:len(calls)-1], trialOf(c, now)
+	calls := withDependencies(first, c.Next, func(other *Call) bool { return other == c })
+	writes, trial := calls[:len(calls)-1], dryRunOf(c, now)
 	if slices.ContainsFunc(writes, (*Call).unpredictable) {
 		return false
 	}

@@ -68,7 +68,7 @@ func (s *Space) holder(c *Call, k *Key) *Space {
 
 // isUnexpectedMiss reports whether k has an origin, is not cached, and was not recorded as absent by the call's
 // rehearsal. During the rehearsal, it records such a key and returns false.
-func (s *Space) unforeseen(c *Call, k Key) bool {
+func (s *Space) isUnexpectedMiss(c *Call, k Key) bool {
 	r := c.Rehearsal
 	matches := func(pattern string) bool { return Match([]byte(pattern), k.Bytes, false) }
 	switch {
@@ -92,7 +92,7 @@ func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	for _, pattern := range origins {
 		r.Origins = append(r.Origins, glob.FromWildcards(pattern))
 	}
-	trial := trialOf(c, now)
+	trial := dryRunOf(c, now)
 	r.Supply(trial)
 	*p.space.Attachment(trial) = *p.real.Attachment(c) // share the script engine
 	p.space.Do(trial)
@@ -100,15 +100,15 @@ func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	return r
 }
 
-// trialOf returns a copy of a call for a dry run. The copy has its own reply, and raises no keyspace events.
-func trialOf(c *Call, now Millis) *Call {
+// dryRunOf returns a copy of a call for a dry run. The copy has its own reply, and raises no keyspace events.
+func dryRunOf(c *Call, now Millis) *Call {
 	return &Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, DB: c.DB, Now: now, Seed: c.Seed, Bound: c.Bound,
 		Spare: c.Spare, Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
 }
 
-// causesOf returns the calls in the range [first, end) that satisfy wanted, along with the earlier writes that they may
+// withDependencies returns the calls in the range [first, end) that satisfy wanted, along with the earlier writes that they may
 // depend on.
-func causesOf(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
+func withDependencies(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
 	var all []*Call
 	for c := first; c != end; c = c.Next {
 		all = append(all, c)
@@ -134,7 +134,7 @@ func (in *inputs) add(c *Call) {
 	for i := range c.Keys {
 		in.keys[c.Keys[i].Hash] = true
 	}
-	if c.roams() {
+	if c.mayUseAnyKey() {
 		in.prefixes = [][]byte{nil}
 	}
 	for _, pattern := range c.sortPatterns() {
@@ -148,14 +148,14 @@ func (in *inputs) changedBy(c *Call) bool {
 	if c.Cmd.Flags&Write == 0 {
 		return false
 	}
-	return len(c.Keys) == 0 || c.roams() || slices.ContainsFunc(c.Keys, func(k Key) bool {
+	return len(c.Keys) == 0 || c.mayUseAnyKey() || slices.ContainsFunc(c.Keys, func(k Key) bool {
 		begins := func(prefix []byte) bool { return bytes.HasPrefix(k.Bytes, prefix) }
 		return in.keys[k.Hash] || slices.ContainsFunc(in.prefixes, begins)
 	})
 }
 
 // mayUseAnyKey reports whether the call is a script that may use keys that are not among its arguments.
-func (c *Call) roams() bool {
+func (c *Call) mayUseAnyKey() bool {
 	return c.Cmd.Handler != nil && (c.Cmd.Undeclared || c.Cmd.Scope == ScopeAll)
 }
 

@@ -25,9 +25,9 @@ type division struct {
 
 // The cost of the walk, in the same unit as search.SliceWork.
 const (
-	sortedWork = 200  // finding a key's child, plus one per byte of the key
-	movedWork  = 500  // moving a place
-	orderWork  = 1000 // moving a dict.order entry
+	classifyWork = 200  // finding a key's child, plus one per byte of the key
+	movedWork    = 500  // moving a place
+	orderWork    = 1000 // moving a dict.order entry
 )
 
 // dividedTo is the maximum number of items in a page that results from merging during the walk. The usual limit,
@@ -153,7 +153,7 @@ func (sh *shard) dividePage(d *dict, maxWork int) (work int) {
 	leaving := make([]uint64, 0, pagePlaces) // each packs a position, a child and a place
 	for i, s := range p.each {
 		key := st.key(s.ref)
-		work += sortedWork + len(key)
+		work += classifyWork + len(key)
 		if child := v.child(st.layout.Slot(key)); child > 0 {
 			leaving = append(leaving, uint64(s.hash)<<32|uint64(child)<<8|uint64(i))
 		}
@@ -245,7 +245,7 @@ func (sh *shard) split() {
 		for d := range child.eachDict {
 			d.shard, d.home = child, child
 		}
-		st.shards = reaching(st.shards, child.number)
+		st.shards = growToIndex(st.shards, child.number)
 		st.shards[child.number] = child
 	}
 	v.split, sh.follows = true, true
@@ -256,7 +256,7 @@ func (sh *shard) split() {
 }
 
 // growToIndex grows table, if necessary, so that index is valid.
-func reaching[T any](table []T, index int) []T {
+func growToIndex[T any](table []T, index int) []T {
 	return append(table, make([]T, max(0, index+1-len(table)))...)
 }
 

@@ -102,13 +102,13 @@ func (s *Space) AdoptDictionaries() {
 const loadedSlots = dictionarySlots - 32
 
 // hasSlotFor reports whether a slot is available for the loaded dictionary d.
-func (c *compressedCells) takes(d *dictcodec.Dictionary) bool {
-	return c.takesUse(slotUse{dictionary: d})
+func (c *compressedCells) hasSlotFor(d *dictcodec.Dictionary) bool {
+	return c.hasSlotForUse(slotUse{dictionary: d})
 }
 
 func slotUseOf(p *dictsnapshot.Piece) slotUse { return slotUse{p.Dictionary, p.Edited} }
 
-func (c *compressedCells) takesUse(use slotUse) bool {
+func (c *compressedCells) hasSlotForUse(use slotUse) bool {
 	if len(c.slots) < loadedSlots {
 		return true
 	}
@@ -170,8 +170,8 @@ func (s *Space) loadRecord(c *Call, k *Key, body *dictsnapshot.Body, deadline Mi
 	if err != nil {
 		return err
 	}
-	fits := z.takes(p.Dictionary) && len(k.Bytes) <= bigKey
-	if p.Compressed && fits && z.takesUse(slotUseOf(&p)) {
+	fits := z.hasSlotFor(p.Dictionary) && len(k.Bytes) <= bigKey
+	if p.Compressed && fits && z.hasSlotForUse(slotUseOf(&p)) {
 		z.arriving = p
 		s.put(c, c.DB, k, value{b: p.Bytes, flags: flags}, deadline)
 		z.arriving = dictsnapshot.Piece{}
@@ -264,7 +264,7 @@ func (st *store) loadLeaf(kind Kind, v *types.Container, body *dictsnapshot.Body
 	}
 	m := blocksOf(leaf.Memory)
 	switch {
-	case !m.leaves.takes(p.Dictionary):
+	case !m.leaves.hasSlotFor(p.Dictionary):
 	case !p.Compressed:
 		compressLeaf(kind, leaf, p.Dictionary)
 	default:

@@ -81,23 +81,23 @@ func (c *Command) Empties(db, selected int) bool {
 
 // builtins holds the built-in definitions by name. It is filled by init rather than an initializer, because the
 // commands' functions refer to it.
-var namesakes = map[string]*Command{
+var builtins = map[string]*Command{
 	"select":            {DatabaseAt: 1},
 	"cluster|flushslot": {Traits: AllDatabases},
 }
 
 func init() {
-	addNamesakes(&Evict, &ExpireDue, &Load, &Unload, &Outdate, &Spare)
+	addBuiltins(&Evict, &ExpireDue, &Load, &Unload, &Outdate, &Spare)
 	for i := range Commands {
-		addNamesakes(&Commands[i])
+		addBuiltins(&Commands[i])
 	}
 }
 
-func addNamesakes(rows ...*Command) {
+func addBuiltins(rows ...*Command) {
 	for _, row := range rows {
 		known := *row // copy, because a program may replace the exported definition
-		namesakes[row.Name] = &known
-		addNamesakes(row.Sub...)
+		builtins[row.Name] = &known
+		addBuiltins(row.Sub...)
 	}
 }
 
@@ -105,7 +105,7 @@ func addNamesakes(rows ...*Command) {
 // is c itself.
 func (c *Command) facts() *Command {
 	if c.Traits == 0 && c.private == 0 {
-		if known := namesakes[c.Name]; known != nil {
+		if known := builtins[c.Name]; known != nil {
 			return known
 		}
 	}

@@ -96,12 +96,12 @@ func (u *useClock) untaggedUse(it item) rdb.Use {
 // oldestTick is the highest age that LHD tracks.
 const oldestTick = timedTicks / 2
 
-// takesUse reports whether use has the fields that the store's policy needs.
+// hasSlotForUse reports whether use has the fields that the store's policy needs.
 func (st *store) takesUse(use rdb.Use) bool {
 	return use.HasIdle && !st.lfu || use.HasFreq && (st.lfu || st.lhd != nil)
 }
 
-// setUse sets an item's clock bits from use, for which takesUse must be true.
+// setUse sets an item's clock bits from use, for which hasSlotForUse must be true.
 func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
 	switch s := it.s; {
 	case st.lfu:

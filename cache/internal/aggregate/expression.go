@@ -66,7 +66,7 @@ func (c call) text(i int) ([]byte, bool) {
 	if v.Kind == List {
 		c.fail(errList)
 	}
-	return v.spelling(), v.exists()
+	return v.asText(), v.exists()
 }
 
 // onlyIf returns v if exist is true, and Null otherwise.
@@ -112,7 +112,7 @@ func ofTexts(f func(a, b []byte) Value) *function {
 // kinds are unequal but unordered.
 func comparison(less, equal, greater bool) *function {
 	return &function{2, 2, func(c call) Value {
-		a, b := c.value(0).shown(), c.value(1).shown()
+		a, b := c.value(0).orNull(), c.value(1).orNull()
 		if a.Kind != b.Kind {
 			x, isX := a.number()
 			y, isY := b.number()
@@ -183,7 +183,7 @@ var functions = map[string]*function{
 	"upper":       ofText(func(text []byte) Value { return TextOf(bytes.ToUpper(text)) }),
 	"strlen":      ofText(func(text []byte) Value { return NumberOf(float64(len(text))) }),
 	"startswith":  ofTexts(func(a, b []byte) Value { return truth(bytes.HasPrefix(a, b)) }),
-	"contains":    {2, 2, countParts},
+	"contains":    {2, 2, countMatches},
 	"split":       {1, 3, split},
 	"format":      {1, maxOperands, format},
 	"exists":      {1, 1, func(c call) Value { return truth(c.value(0).exists()) }},

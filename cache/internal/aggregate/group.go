@@ -129,7 +129,7 @@ func (g *Group) release(m *meter) (r *Row, more bool) {
 	m.spend(valueWork)
 	v, done := next.accumulators[0].result(m, reducer)
 	if done {
-		next.row.Values[reducer.Column], next.accumulators = v.shown(), next.accumulators[1:]
+		next.row.Values[reducer.Column], next.accumulators = v.orNull(), next.accumulators[1:]
 	}
 	return nil, true
 }

@@ -166,7 +166,7 @@ func (o *output) take(m *meter, r *Row) bool {
 	kept, size := &Row{Values: slices.Clone(r.Values)}, r.Bytes()
 	m.hold(size, len(o.rows)+1)
 	for i := 0; i < len(r.Values) && m.err == nil; i++ {
-		kept.Values[i].Text = bytes.Clone(r.Values[i].spelling())
+		kept.Values[i].Text = bytes.Clone(r.Values[i].asText())
 	}
 	m.left -= 4*valueWork*len(r.Values) + size/4
 	o.rows, o.bytes = append(o.rows, kept), o.bytes+kept.Bytes()
@@ -180,7 +180,7 @@ type Apply struct {
 }
 
 func (a *Apply) take(m *meter, r *Row) bool {
-	r.Values[a.Column] = a.Expression.evaluate(m, r).shown()
+	r.Values[a.Column] = a.Expression.evaluate(m, r).orNull()
 	return true
 }
 

@@ -38,7 +38,7 @@ func compute(text string) string {
 	case !v.exists():
 		return "null"
 	default:
-		return string(v.spelling())
+		return string(v.asText())
 	}
 }
 

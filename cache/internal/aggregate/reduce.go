@@ -180,7 +180,7 @@ func (a *distinct) result(m *meter, reducer *Reducer) (Value, bool) {
 		return NumberOf(float64(len(a.seen))), true
 	}
 	if len(a.values) > 0 {
-		text := a.values.pop(ascending).spelling()
+		text := a.values.pop(ascending).asText()
 		m.spend(heapWork + len(text))
 		a.list = appendText(a.list, text)
 	}

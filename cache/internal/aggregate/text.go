@@ -28,8 +28,8 @@ func positionIn(text []byte, x float64) int {
 	return int(max(0, min(x, float64(len(text)))))
 }
 
-// countParts counts the occurrences of the second operand in the first, including overlapping ones.
-func countParts(c call) Value {
+// countMatches counts the occurrences of the second operand in the first, including overlapping ones.
+func countMatches(c call) Value {
 	text, hasText := c.text(0)
 	part, hasPart := c.text(1)
 	if len(part) == 0 {

@@ -49,7 +49,7 @@ func truth(b bool) Value {
 func (v Value) exists() bool { return v.Kind > Null }
 
 // orNull returns v, with Missing converted to Null.
-func (v Value) shown() Value {
+func (v Value) orNull() Value {
 	v.Kind = max(v.Kind, Null)
 	return v
 }
@@ -66,7 +66,7 @@ func (v Value) number() (float64, bool) {
 }
 
 // asText returns v as a string. As in Redis, non-integers are formatted with 12 significant digits.
-func (v Value) spelling() []byte {
+func (v Value) asText() []byte {
 	switch f := v.Number; {
 	case v.Kind != Number || v.Text != nil:
 		return v.Text
@@ -86,7 +86,7 @@ func (v Value) spelling() []byte {
 func (v Value) canonical() Value {
 	switch {
 	case v.Kind != Number:
-		return v.shown()
+		return v.orNull()
 	case v.Number == 0: // includes -0
 		return NumberOf(0)
 	case math.IsNaN(v.Number):
@@ -132,7 +132,7 @@ func compareLists(a, b []byte) (order int) {
 func compare(a, b Value) int {
 	switch {
 	case a.Kind != b.Kind:
-		return cmp.Compare(a.shown().Kind, b.shown().Kind)
+		return cmp.Compare(a.orNull().Kind, b.orNull().Kind)
 	case a.Kind == Number:
 		return cmp.Compare(a.Number, b.Number)
 	case a.Kind == List:

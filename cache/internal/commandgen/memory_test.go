@@ -105,7 +105,7 @@ type largeValues struct {
 func newLargeValues(t *testing.T, seed uint64, group string, s shape) *largeValues {
 	w := &largeValues{Generator: New(seed), t: t, slicing: newReplica(1), other: newReplica(2)}
 	w.slicing.pauses = true
-	w.now, w.group, w.size, w.texts, w.length = startTime, group, s.size, s.texts, valueBytes
+	w.now, w.group, w.size, w.textEvery, w.length = startTime, group, s.size, s.texts, valueBytes
 	w.choices = map[string]string{"capacity": "100 3000000 60000000", "radius": "100000", "width": "100000",
 		"height": "100000", "group": "workers"}
 	for i := range valueKeys {

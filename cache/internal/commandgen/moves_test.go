@@ -79,7 +79,7 @@ func TestAScriptThatMovesOrRemovesDataIsNeverEndedAfterAWrite(t *testing.T) {
 	rounds, finished := simtest.Rounds(150), 0
 	for seed := range uint64(rounds) {
 		g, r := New(seed), newReplica(1)
-		g.now, g.texts, g.length = startTime, 1, pick(g, 20_000, 3<<20, 5<<20)
+		g.now, g.textEvery, g.length = startTime, 1, pick(g, 20_000, 3<<20, 5<<20)
 		g.group = pick(g, "list", "list", "list", "sorted-set", "sorted-set", "set", "hash", "stream", "string")
 		g.suffix = g.bytes(pick(g, 200, 1000, 6000, 20_000))
 		g.size = min(max(g.length/len(g.suffix), 2), 10_000) // later elements would add megabytes to the length

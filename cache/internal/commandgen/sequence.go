@@ -55,12 +55,12 @@ func (c Command) String() string {
 
 // Generator generates the steps for one seed.
 type Generator struct {
-	rand   *rand.Rand
-	groups []string // the command groups that this seed prefers
-	size   int      // number of elements in a large container
-	length int      // bytes of a large string
-	texts  int      // one in this many elements is not an integer; 0 if all are integers
-	suffix string   // appended to most non-integer elements
+	rand      *rand.Rand
+	groups    []string // the command groups that this seed prefers
+	size      int      // number of elements in a large container
+	length    int      // bytes of a large string
+	textEvery int      // one in this many elements is not an integer; 0 if all are integers
+	suffix    string   // appended to most non-integer elements
 
 	sendsBulk bool // see NewBulk
 
@@ -83,7 +83,7 @@ func New(seed uint64) *Generator {
 	}
 	g.size = pick(g, 10, 150, 600, 1500)
 	g.length = pick(g, 300, 20_000, 100_000, 1_100_000, 1_100_000)
-	g.texts = pick(g, 0, 1, 1, 2, 200)
+	g.textEvery = pick(g, 0, 1, 1, 2, 200)
 	g.suffix = g.bytes(pick(g, 0, 0, 0, 120))
 	return g
 }

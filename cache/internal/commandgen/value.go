@@ -152,7 +152,7 @@ func (g *Generator) number(limit int) int {
 // elementAt returns element number n. Some elements are too long for a container's leaf node, or for a slab cell.
 func (g *Generator) elementAt(n int) string {
 	switch {
-	case g.texts == 0 || n%g.texts != 0:
+	case g.textEvery == 0 || n%g.textEvery != 0:
 		return itoa(n)
 	case n == 444:
 		return strings.Repeat("longest", 4000)
