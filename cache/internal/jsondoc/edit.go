@@ -126,7 +126,7 @@ func (w *Workspace) Apply(dst []byte, doc Value) (Value, error) {
 			size++
 		}
 	}
-	if size > MaxBytes || !w.needs(&w.taken.output, int(size)) {
+	if size > MaxBytes || !w.reserve(&w.taken.output, int(size)) {
 		return dst, ErrTooLarge
 	}
 	dst = Grow(dst, int(size))

@@ -77,7 +77,7 @@ func (f *finder) emit(m Match) {
 		part       = 1 << 10
 		matchBytes = 96 // memory per match, including a splice and slack for slice growth
 	)
-	if n := len(f.matches); n == MaxMatches || n%part == part-1 && !f.needs(&f.taken.matches, n*matchBytes) {
+	if n := len(f.matches); n == MaxMatches || n%part == part-1 && !f.reserve(&f.taken.matches, n*matchBytes) {
 		f.overflow = true
 		return
 	}

@@ -13,7 +13,7 @@ func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (
 		return cmp.Compare(a.start, b.start)
 	})
 	maxSize := min(int64(len(doc))+int64(len(matches))*int64(len(patch)), MaxBytes)
-	if !w.needs(&w.taken.output, int(maxSize)) {
+	if !w.reserve(&w.taken.output, int(maxSize)) {
 		return dst, ErrTooLarge
 	}
 	base := len(dst)

@@ -49,9 +49,9 @@ func (w *Workspace) Restrict(n int) {
 
 // reserve reports whether a buffer may grow to the given size. It asks Takes only for the part above *peak, the largest
 // size requested for that buffer in this operation, and updates *peak.
-func (w *Workspace) needs(taken *int, bytes int) bool {
-	more := max(bytes-*taken, 0)
-	*taken += more
+func (w *Workspace) reserve(peak *int, bytes int) bool {
+	more := max(bytes-*peak, 0)
+	*peak += more
 	return w.Takes == nil || w.Takes(more)
 }
 

@@ -112,8 +112,8 @@ const regularHits = 3
 // PreferRegular favors regularly read keys that are due for another read, up to an age of ageLimit. It makes their
 // waits shorter than those of unread keys of a common kind that are at least as old. All hits on a polled key come at
 // the same age, so by the counts alone it would look hopeless as soon as a poll is slightly late.
-func (m *Model) PreferRegular(w *Waits, until uint32) {
-	unread, last, common := float32(math.MaxFloat32), int(bucket(min(until, tickMask))), m.commonKinds()
+func (m *Model) PreferRegular(w *Waits, ageLimit uint32) {
+	unread, last, common := float32(math.MaxFloat32), int(bucket(min(ageLimit, tickMask))), m.commonKinds()
 	for age := ages - 1; age >= 0; age-- {
 		for kind, is := range common {
 			if is {

@@ -5,7 +5,7 @@ const (
 	memorySteps = 128
 	// marginSteps lengthens every protection. It allows for the step in progress, for bytes that owners (shard actors)
 	// report late, and for evictions that have freed more than writes have used so far.
-	spareSteps = 3
+	marginSteps = 3
 	// growthSteps limits how many steps the cache's growth can add in one tick.
 	growthSteps = 8
 	// Growth of loadedSteps or more in one tick is not counted at all. It comes from keys that existed before the
@@ -67,7 +67,7 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 
 // StepAges returns the age in ticks of each step that still protects keys, starting with the most recent.
 func (t *Turnover) StepAges(now Tick) []uint16 {
-	ages := make([]uint16, min(t.steps, memorySteps+spareSteps))
+	ages := make([]uint16, min(t.steps, memorySteps+marginSteps))
 	for back := range ages {
 		ages[back] = uint16(min(now-t.ended[(t.steps-1-int64(back))%int64(len(t.ended))], tickMask))
 	}
@@ -100,7 +100,7 @@ const RegularGrade = 4
 
 // Protection returns the minimum age at which a key of the given grade may be evicted.
 func (t *Turnover) Protection(grade int, now Tick) uint32 {
-	step := t.steps - int64(memorySteps/4+grade*(memorySteps*3/4)/(Grades-1)+spareSteps)
+	step := t.steps - int64(memorySteps/4+grade*(memorySteps*3/4)/(Grades-1)+marginSteps)
 	if step < 0 {
 		return tickMask + 1
 	}

@@ -215,13 +215,13 @@ func appendPlaces(dst []byte, f *big.Float) []byte {
 	high, low := bits.Mul64(mantissa-whole<<shift, scale)
 	// rest holds the next 64 bits after the digits, so its top bit is worth half a unit in the last place. sticky holds
 	// any bits after those.
-	var digits, rest, behind uint64
+	var digits, rest, sticky uint64
 	if shift < 64 {
 		digits, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
 	} else {
-		digits, rest, behind = high>>(shift-64), high<<(128-shift)|low>>(shift-64), low<<(128-shift)
+		digits, rest, sticky = high>>(shift-64), high<<(128-shift)|low>>(shift-64), low<<(128-shift)
 	}
-	if rest > 1<<63 || rest == 1<<63 && (behind != 0 || digits%2 == 1) {
+	if rest > 1<<63 || rest == 1<<63 && (sticky != 0 || digits%2 == 1) {
 		digits++
 	}
 	if f.Signbit() {

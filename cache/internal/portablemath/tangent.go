@@ -7,7 +7,7 @@ func Tan(x float64) float64 {
 	if !finite(x) {
 		return math.NaN()
 	}
-	r, low, quarter := angle(x)
+	r, low, quarter := reduceAngle(x)
 	sign := math.Copysign(1, r)
 	sin, sinLow := sine(math.Abs(r), float64(sign*low))
 	cos, cosLow := cosine(math.Abs(r), float64(sign*low))
@@ -51,6 +51,6 @@ func slopeAngle(rise, run float64) (a, low float64) {
 	// One step of Newton's method corrects the last bits.
 	sin, sinLow := sine(a, 0)
 	cos, cosLow := cosine(a, 0)
-	miss := math.FMA(t, cos, -sin) + math.FMA(t, cosLow, math.FMA(tLow, cos, -sinLow))
-	return add(a, float64(miss*cos))
+	residual := math.FMA(t, cos, -sin) + math.FMA(t, cosLow, math.FMA(tLow, cos, -sinLow))
+	return add(a, float64(residual*cos))
 }

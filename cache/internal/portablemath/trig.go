@@ -107,7 +107,7 @@ func rotate(a, aLow, b, bLow, r, s, h, c float64) (sum, low float64) {
 }
 
 // reduceAngle returns x minus the nearest multiple of π/2 as a pair, and that multiple modulo 4.
-func angle(x float64) (r, low float64, quarter int) {
+func reduceAngle(x float64) (r, low float64, quarter int) {
 	if -math.Pi/4 <= x && x <= math.Pi/4 {
 		return x, 0, 0
 	}
@@ -133,18 +133,18 @@ func sum(a, b float64) (total, low float64) {
 }
 
 // Sin returns the sine of an angle.
-func Sin(x float64) float64 { return wave(x, 0) }
+func Sin(x float64) float64 { return shiftedSin(x, 0) }
 
 // Cos returns the cosine of an angle.
-func Cos(x float64) float64 { return wave(x, 1) }
+func Cos(x float64) float64 { return shiftedSin(x, 1) }
 
 func finite(x float64) bool { return math.Abs(x) <= math.MaxFloat64 }
 
-func wave(x float64, quarters int) float64 {
+func shiftedSin(x float64, quarters int) float64 {
 	if !finite(x) {
 		return math.NaN()
 	}
-	r, low, quarter := angle(x)
+	r, low, quarter := reduceAngle(x)
 	sign := 1.
 	if quarter = (quarter + quarters) & 3; quarter >= 2 {
 		sign = -1
@@ -161,9 +161,9 @@ func wave(x float64, quarters int) float64 {
 func Asin(x float64) (a float64) {
 	switch size := math.Abs(x); {
 	case size <= 0.5:
-		a, _ = arc(size, 0)
+		a, _ = asinPair(size, 0)
 	case size <= 1:
-		rest, low := nearOne(size)
+		rest, low := acosNearOne(size)
 		a, _ = complement(1, rest, low)
 	default:
 		return math.NaN()
@@ -176,10 +176,10 @@ func Acos(x float64) float64 {
 	var a, low float64
 	switch size := math.Abs(x); {
 	case size <= 0.5:
-		a, low = arc(size, 0)
+		a, low = asinPair(size, 0)
 		a, low = complement(1, a, low)
 	case size <= 1:
-		a, low = nearOne(size)
+		a, low = acosNearOne(size)
 	default:
 		return math.NaN()
 	}
@@ -196,19 +196,19 @@ func complement(halves, a, aLow float64) (rest, low float64) {
 }
 
 // acosNearOne returns the arccosine of x as a pair, for x from 0.5 to 1. It computes 2·asin(sqrt((1-x)/2)).
-func nearOne(x float64) (a, aLow float64) {
+func acosNearOne(x float64) (a, aLow float64) {
 	square := (1 - x) / 2
 	root := math.Sqrt(square)
 	low := 0.
 	if root > 0 {
 		low = -math.FMA(root, root, -square) / (2 * root)
 	}
-	a, aLow = arc(root, low)
+	a, aLow = asinPair(root, low)
 	return 2 * a, 2 * aLow
 }
 
 // asinPair returns the arcsine of the pair (x, low) as a pair, for x up to 0.5.
-func arc(x, low float64) (y, yLow float64) {
+func asinPair(x, low float64) (y, yLow float64) {
 	square := float64(x * x)
 	if x < 1./64 {
 		p := math.FMA(square, 63./2816, 35./1152)

@@ -113,14 +113,14 @@ func (c *Census) learn() {
 	c.regroup()
 	for i := range c.classes {
 		if k := &c.classes[i]; !k.public {
-			n := sharing(names, k.name)
+			n := countWithPrefix(names, k.name)
 			k.public = n >= publicKeys || n >= publicNames && k.Keys >= publicKeys
 		}
 	}
 }
 
 // countWithPrefix returns how many of the sorted names start with prefix.
-func sharing(names [][]byte, prefix string) (n int) {
+func countWithPrefix(names [][]byte, prefix string) (n int) {
 	start := []byte(prefix)
 	first, _ := slices.BinarySearchFunc(names, start, bytes.Compare)
 	for first+n < len(names) && bytes.HasPrefix(names[first+n], start) {

@@ -154,7 +154,7 @@ type candidate struct {
 // collect appends the candidates for this group and its longer prefixes. A candidate's rank is the group's share of the
 // table plus its fraction of the sample. The longer prefixes split the group's share equally, so that a kind of key
 // with many subdivisions doesn't displace a small sibling.
-func (g *group) collect(found []candidate, share float64, all int) []candidate {
+func (g *group) collect(found []candidate, share float64, sampleSize int) []candidate {
 	if len(g.longer) > fewWords && g.ownKeys() > g.keys/4 {
 		g.longer = slices.DeleteFunc(g.longer, func(l *group) bool {
 			return !isSeparator(l.name[len(l.name)-1]) && l.keys*fewIDs < g.keys
@@ -162,10 +162,10 @@ func (g *group) collect(found []candidate, share float64, all int) []candidate {
 	}
 	// With very many longer prefixes, the group itself is needed to hold the keys of those that don't fit in the table.
 	if len(g.name) > 0 && (g.ownKeys() >= minKeys || len(g.longer) > fewIDs) {
-		found = append(found, candidate{g.name, share + float64(g.keys)/float64(all)})
+		found = append(found, candidate{g.name, share + float64(g.keys)/float64(sampleSize)})
 	}
 	for _, l := range g.longer {
-		found = l.collect(found, share/float64(len(g.longer)), all)
+		found = l.collect(found, share/float64(len(g.longer)), sampleSize)
 	}
 	return found
 }

@@ -70,7 +70,7 @@ func (s *Sample[F]) all(visit func(name []byte, figures F) bool) {
 }
 
 // maxGap limits a Pace's mean gap, which is the number of events that it skips between two samples.
-const longestGap = 256
+const maxGap = 256
 
 // Pace is an adaptive sampler for a stream of events. It samples every event while they are rare, and progressively
 // fewer under load. The gaps are random, because clients repeat their commands in fixed patterns. The zero value
@@ -91,7 +91,7 @@ func (p *Pace) Due() bool {
 // Take has been called the given number of times.
 func (p *Pace) Take(calls int) (events int64) {
 	events = int64(p.skipped) + 1
-	p.taken = min(p.taken+1, int32(longestGap*calls))
+	p.taken = min(p.taken+1, int32(maxGap*calls))
 	p.random = p.random*1664525 + 1013904223 // from Numerical Recipes
 	p.skipped = int32(uint64(p.random) * uint64(2*p.taken/int32(calls)+1) >> 32)
 	p.left = p.skipped

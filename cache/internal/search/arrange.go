@@ -10,20 +10,20 @@ import (
 // single step regardless of their order: it sorts all rows and then selects the page. A later count, given by LIMIT or
 // by MAX, normally overrides an earlier one.
 type arrangement struct {
-	sort    *aggregate.Sort
-	page    *aggregate.Limit
-	hasMax  bool // the SORTBY has a MAX
-	settled bool // a FILTER follows them, so a later LIMIT applies to the rows that remain
+	sort     *aggregate.Sort
+	page     *aggregate.Limit
+	hasMax   bool // the SORTBY has a MAX
+	filtered bool // a FILTER follows them, so a later LIMIT applies to the rows that remain
 }
 
 // limit adds a LIMIT.
 func (t *table) limit(offset, count int) {
 	last := &t.arranged
-	if last.sort != nil && !(last.hasMax && last.settled) {
+	if last.sort != nil && !(last.hasMax && last.filtered) {
 		t.q.revised = t.q.revised || last.hasMax && last.sort.MaxRows < offset+count
 		last.sort.MaxRows = aggregate.All
 	}
-	if last.page != nil && !last.settled {
+	if last.page != nil && !last.filtered {
 		t.withdrawPage()
 	}
 	last.page = &aggregate.Limit{Offset: offset, Count: count}

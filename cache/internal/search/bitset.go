@@ -8,8 +8,8 @@ type bitset []uint64
 func (s bitset) has(doc uint32) bool { return int(doc/64) < len(s) && s[doc/64]&(1<<(doc%64)) != 0 }
 
 func (s *bitset) add(doc uint32) {
-	if lack := int(doc/64) + 1 - len(*s); lack > 0 {
-		*s = append(*s, make(bitset, lack)...)
+	if missing := int(doc/64) + 1 - len(*s); missing > 0 {
+		*s = append(*s, make(bitset, missing)...)
 	}
 	(*s)[doc/64] |= 1 << (doc % 64)
 }
@@ -24,8 +24,8 @@ func (s bitset) remove(doc uint32) bool {
 }
 
 // firstAbsent returns the lowest number that is not in the set. The set must contain every number less than start.
-func (s bitset) firstAbsent(from uint32) uint32 {
-	for i := int(from / 64); i < len(s); i++ {
+func (s bitset) firstAbsent(start uint32) uint32 {
+	for i := int(start / 64); i < len(s); i++ {
 		if absent := ^s[i]; absent != 0 {
 			return uint32(i*64 + bits.TrailingZeros64(absent))
 		}

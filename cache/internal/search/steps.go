@@ -32,7 +32,7 @@ func (t *table) parseStep(a *arguments, option string) bool {
 		text := a.value(option)
 		add = func() {
 			t.steps = append(t.steps, &aggregate.Filter{Expression: t.expression(a, option, text)})
-			t.arranged.settled = t.arranged != arrangement{}
+			t.arranged.filtered = t.arranged != arrangement{}
 		}
 	case "GROUPBY":
 		add = t.parseGroup(a)
