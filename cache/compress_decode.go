@@ -113,7 +113,7 @@ func (st *store) warmCopy(c *compressedCell) []byte {
 		w.use(v)
 		return v.copy
 	}
-	if !st.warms(c.name, length) {
+	if !st.shouldWarm(c.name, length) {
 		return nil
 	}
 	value := c.decodeInto(make([]byte, length+dictcodec.Slack))

@@ -78,7 +78,7 @@ func (it item) endEdit() {
 		st.forgetEdit()
 		return
 	}
-	if e.dictionary == nil && !it.beginWarmth(length) {
+	if e.dictionary == nil && !it.prepareWarm(length) {
 		return
 	}
 	memory, spared := it.valueMemory(), 0
@@ -89,11 +89,11 @@ func (it item) endEdit() {
 	it.keepEdit(memory, spared)
 }
 
-// beginWarmth prepares a warmValue for an item that was raw and cold. It reports whether the item should become warm.
-func (it item) beginWarmth(length int) bool {
+// prepareWarm prepares a warmValue for an item that was raw and cold. It reports whether the item should become warm.
+func (it item) prepareWarm(length int) bool {
 	st := it.d.st
 	form, ok := it.form()
-	if !ok || it.patchwork() || length >= longEdit && length > st.warmRoom() {
+	if !ok || it.builtByEdits() || length >= longEdit && length > st.warmRoom() {
 		return false
 	}
 	d := st.compression.plan.For(form, it.key())
@@ -124,7 +124,7 @@ func (it item) beginOverwrite() (isEdit bool) {
 	st := it.d.st
 	z := st.compression
 	if st.compressed(it.s) {
-		isEdit = z.plan != nil && st.warms(it.s.hash, it.length())
+		isEdit = z.plan != nil && st.shouldWarm(it.s.hash, it.length())
 	} else if it.rawWarm() != nil {
 		if isEdit = z.plan != nil && !it.large(); !isEdit {
 			st.forgetWarm(cellID(it.s.ref))

@@ -96,7 +96,7 @@ func (it item) keepRawLeaves(v *types.Container, expandedBy int) {
 	if e.dictionary == nil {
 		e.warmValue = warmValue{dictionary: z.leafDictionary}
 	}
-	if e.dictionary != nil || it.beginWarmth(0) {
+	if e.dictionary != nil || it.prepareWarm(0) {
 		e.length, e.memory = 0, 0
 		it.keepEdit(memory, min(max(int(e.spared)+expandedBy, 0), memory))
 	}
@@ -118,7 +118,7 @@ func (it item) compressChanges(v *types.Container) {
 	}
 	// Include the neighboring leaves, which may have been split off or may have been at an end of the list until now.
 	rank := max(v.LeafAt(min(int(changes.From), v.Len()-1)).From-1, 0)
-	for work, behind := 0, false; rank < v.Len() && !behind; {
+	for work, done := 0, false; rank < v.Len() && !done; {
 		// The rest can safely be deferred, because the command's memory budget counted new leaves as raw.
 		if work > longestCompressed && !changes.Expanded {
 			it.queueLeafPass(rank)
@@ -130,7 +130,7 @@ func (it item) compressChanges(v *types.Container) {
 			work += length
 			z.learning.written += length
 		}
-		rank, behind = leaf.To, leaf.From >= int(changes.To)
+		rank, done = leaf.To, leaf.From >= int(changes.To)
 	}
 }
 
@@ -140,7 +140,7 @@ type leafPass struct {
 	rank int
 	// needsRepeat is set if the pass has changed a leaf, or the container was queued again. A list then gets another
 	// pass, because pops shift its ranks (element indexes), which can make a pass skip leaves.
-	gained bool
+	needsRepeat bool
 }
 
 // queueLeafPass queues a large container to be compressed in the background, starting at the element with the given
@@ -150,7 +150,7 @@ func (it item) queueLeafPass(rank int) {
 	i := slices.IndexFunc(z.leafPasses, func(s leafPass) bool { return s.is(it) })
 	switch {
 	case i >= 0:
-		z.leafPasses[i].gained = true
+		z.leafPasses[i].needsRepeat = true
 	case len(z.leafPasses) < maxLeafPasses:
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
 		z.leafPasses = append(z.leafPasses, leafPass{itemName: name, rank: rank})
@@ -180,11 +180,11 @@ func (st *store) continueLeaves() (work int) {
 			if had != nil || eligible {
 				work += compressLeaf(it.kind(), leaf, d)
 			}
-			s.rank, s.gained = leaf.To, s.gained || m.dictionary(leaf.Block) != had
+			s.rank, s.needsRepeat = leaf.To, s.needsRepeat || m.dictionary(leaf.Block) != had
 		}
 		z.takeChanges()
-		if s.rank >= v.Len() && s.gained && form == training.List {
-			s.rank, s.gained = 0, false
+		if s.rank >= v.Len() && s.needsRepeat && form == training.List {
+			s.rank, s.needsRepeat = 0, false
 		}
 		if s.rank < v.Len() {
 			return work

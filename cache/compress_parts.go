@@ -25,8 +25,8 @@ const (
 
 	// A value with fewer than cachedIndexThreshold compressed bytes builds a temporary seek index on each read. This
 	// keeps cached indexes, including their overhead, within about 1/32 of the compressed size.
-	keptIndexFrom = 4 << 10
-	indexOverhead = 64
+	cachedIndexThreshold = 4 << 10
+	indexOverhead        = 64
 
 	// Seek indexes and edit logs together may use an extra 1/allowancePart of the size of the warm pool, which holds
 	// decompressed values (see compress_warm.go). Edit logs may use half of that. Once the allowance is used up, new
@@ -97,11 +97,11 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 		return
 	}
 	st.compression.begun = true
-	var short [keptIndexFrom/dictcodec.IndexedBytes + 1]uint32
+	var short [cachedIndexThreshold/dictcodec.IndexedBytes + 1]uint32
 	v, index := c.value(), dictcodec.Index(nil)
 	switch {
 	case at >= v.Length: // past the compressed part, so only edits have written there
-	case len(v.Compressed) < keptIndexFrom:
+	case len(v.Compressed) < cachedIndexThreshold:
 		index = v.AppendIndex(short[:0], at+len(to))
 	default:
 		index = st.seekIndex(c.id, &v, at+len(to))
@@ -121,7 +121,7 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 func (st *store) countPartialRead(c *compressedCell) {
 	uses := hotUses
 	// If the pool has more room than its initial size, it has borrowed free memory, so the cache is not full.
-	if st.poolHolds(st.firstWarmPool() + c.length()) {
+	if st.poolHolds(st.initialWarmPool() + c.length()) {
 		uses = warmUses
 	}
 	if st.compression.warm.countUse(c.name) >= uses && (!c.slot().edited || st.poolHolds(c.length())) {
@@ -282,7 +282,7 @@ func (it item) logEditInCopy(c *compressedCell, e dictcodec.Edit, length int) bo
 	}
 	// Edit logs can't be released when the cache fills up, so their allowance ignores any free memory that the pool has
 	// borrowed.
-	mayGrow := z.warm.editLogBytes < st.partsAllowance(st.firstWarmPool())/2
+	mayGrow := z.warm.editLogBytes < st.partsAllowance(st.initialWarmPool())/2
 	// The log has to fit in the record's slack. Slack is zeroed, so counting the trailing zeros rules out most edits
 	// that wouldn't fit, without copying the value first.
 	if !mayGrow {

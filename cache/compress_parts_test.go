@@ -51,7 +51,7 @@ func TestSmallReadsAndEditsSeldomDecodeALongString(t *testing.T) {
 		"BITFIELD_RO GET u8 N", "APPEND " + strings.Repeat("line", 10), "SETRANGE N x", "SETBIT N 0",
 		"BITFIELD incrby u8 N 1"} {
 		c.setLogs()
-		for range longWarmth { // ends the counts of uses
+		for range longIdleLimit { // ends the counts of uses
 			c.passSecond()
 		}
 		name, args, _ := strings.Cut(line, " ")
@@ -228,7 +228,7 @@ func TestSeekIndexesStayWithinTheirAllowanceAndGiveWayToNewOnes(t *testing.T) {
 		read()
 	}
 	assert.LessOrEqual(t, c.all.Compressed().WarmBytes, room)
-	for range longWarmth {
+	for range longIdleLimit {
 		c.passSecond()
 	}
 	assert.Zero(t, c.all.Compressed().WarmBytes)

@@ -23,10 +23,10 @@ func (st *store) warmPool() int {
 	if st.compression.mode == CompressAll {
 		return 0
 	}
-	return st.firstWarmPool()
+	return st.initialWarmPool()
 }
 
-func (st *store) firstWarmPool() int {
+func (st *store) initialWarmPool() int {
 	if st.eviction.Limit == 0 {
 		return maxPool
 	}
@@ -37,7 +37,7 @@ func (st *store) firstWarmPool() int {
 //
 // Deprecated: Use LimitWarmValues.
 func (s *Space) LendToWarmValues(bytes int) (freed, more bool) {
-	return s.LimitWarmValues(s.stores[0].firstWarmPool() + bytes)
+	return s.LimitWarmValues(s.stores[0].initialWarmPool() + bytes)
 }
 
 // LimitWarmValues sets the size of the pool that all owners share for frequently used (warm) values. If those values

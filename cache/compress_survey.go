@@ -192,7 +192,7 @@ func (it item) sampledMemory() int {
 
 // describe describes the item for the trainer, and reports whether a dictionary could help to compress it.
 func (it item) describe() (described training.Item, ok bool) {
-	if described.Form, ok = it.form(); !ok || it.patchwork() {
+	if described.Form, ok = it.form(); !ok || it.builtByEdits() {
 		return described, false
 	}
 	if described.Key = it.key(); it.large() {

@@ -31,12 +31,12 @@ func (st *store) beginRecompression(again bool) {
 func (s *Space) Compress() (freed, more bool) {
 	st := s.stores[0]
 	z := st.compression
-	if z == nil || !z.waits() {
+	if z == nil || !z.hasWork() {
 		return false, false
 	}
 	before := st.itemBytes()
 	z.warm.blind = true
-	for work := 0; work < compressionSlice && z.waits(); work += visitWork {
+	for work := 0; work < compressionSlice && z.hasWork(); work += visitWork {
 		switch {
 		case z.long != nil:
 			work += st.continueLong()
@@ -52,16 +52,16 @@ func (s *Space) Compress() (freed, more bool) {
 	z.warm.blind = false
 	st.settleCells()
 	st.recycle()
-	return st.itemBytes() < before || z.long != nil, z.waits()
+	return st.itemBytes() < before || z.long != nil, z.hasWork()
 }
 
 // Compresses reports whether Compress has pending work. The Space must have a single owner.
 func (s *Space) Compresses() bool {
 	z := s.stores[0].compression
-	return z != nil && z.waits()
+	return z != nil && z.hasWork()
 }
 
-func (z *compression) waits() bool {
+func (z *compression) hasWork() bool {
 	return z.pass.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafPasses) > 0
 }
 
@@ -159,7 +159,7 @@ func (st *store) hasItems(pn uint32) bool { return st.pages.inUse(pn) && st.owne
 // recompress applies the current plan to an item. It returns the length of the value, or 0 if it did no work.
 func (it item) recompress() (bytes int) {
 	form, ok := it.form()
-	if !ok || it.rawWarm() != nil || it.patchwork() {
+	if !ok || it.rawWarm() != nil || it.builtByEdits() {
 		return 0
 	}
 	if it.large() {

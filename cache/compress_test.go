@@ -46,7 +46,7 @@ func (c compressing) passSecond() (busy bool) {
 			}
 			busy = true
 		}
-		for s.stores[0].compression.waits() {
+		for s.stores[0].compression.hasWork() {
 			s.Compress()
 			busy = true
 		}
@@ -125,7 +125,7 @@ func TestTheSweepCompressesALongValueInSlicesAndKeepsTheWritesBetweenThem(t *tes
 	} {
 		c.do("SET", rowKey(1), long)
 		c.do("SETRANGE", rowKey(1), "0", long+"!")
-		for range longWarmth {
+		for range longIdleLimit {
 			c.now += 1000
 			st.tendCompression(c.now)
 		}

@@ -17,10 +17,10 @@ import (
 //
 // The zero value is ready to use. A Trainer is not safe for concurrent use.
 type Trainer struct {
-	core    training.Trainer
-	scanned bool // an owner has asked for another visit since the last Step
-	steps   int  // number of calls to core.Step
-	forget  bool
+	core       training.Trainer
+	wantsVisit bool // an owner has asked for another visit since the last Step
+	steps      int  // number of calls to core.Step
+	forget     bool
 }
 
 // learning is a store's state for dictionary training. Each round begins with a survey of the values (see valueSurvey),
@@ -78,8 +78,8 @@ func (s *Space) WantsTraining() bool {
 // from starting rounds back to back.
 func (l *learning) everySecond(st *store, second int64) {
 	size := st.itemBytes()
-	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyWrites/st.layout.Owners
-	l.second, l.due = second, l.due || l.changed || turned || size < l.surveyed/2
+	rewritten := st.compression.mode == CompressLearned && l.written > size/4+surveyWrites/st.layout.Owners
+	l.second, l.due = second, l.due || l.changed || rewritten || size < l.surveyed/2
 	if l.loading > 0 {
 		l.loading--
 		l.due = l.due || l.loading == 0
@@ -95,13 +95,13 @@ func (l *learning) noteLoad() { l.loading, l.arrived = loadPause, true }
 // Step is called after all owners have been visited, and reports whether the round needs to visit them again. It may
 // compute for 50 ms, and calls pause about every 0.2 ms.
 func (t *Trainer) Step(pause func()) (more bool) {
-	scanned := t.scanned
-	switch t.scanned = false; {
+	wantsVisit := t.wantsVisit
+	switch t.wantsVisit = false; {
 	case t.forget:
 		t.forget = false
 		t.core.Forget()
 		return true
-	case scanned && (t.core.Phase() == training.Surveying || !t.core.Full()):
+	case wantsVisit && (t.core.Phase() == training.Surveying || !t.core.Full()):
 		return true
 	}
 	t.steps++
@@ -132,10 +132,10 @@ func (s *Space) Visit(t *Trainer) {
 	l.bytes = t.core.Bytes() / st.layout.Owners
 	switch t.core.Phase() {
 	case training.Surveying:
-		t.scanned = st.surveyValues(t) || t.scanned
+		t.wantsVisit = st.surveyValues(t) || t.wantsVisit
 	case training.Collecting:
 		z.warm.blind = true
-		t.scanned = st.collectValues(t) || t.scanned
+		t.wantsVisit = st.collectValues(t) || t.wantsVisit
 		z.warm.blind = false
 	}
 }

@@ -28,8 +28,8 @@ const (
 
 	// A warm value cools after this many idle seconds. The short timeout applies to a value that has not been used
 	// since the edit that made it warm, and to all values while the pool is nearly full.
-	shortWarmth = 2
-	longWarmth  = 10
+	shortIdleLimit = 2
+	longIdleLimit  = 10
 )
 
 // cellID identifies a cell. The lower half is its ref, and the upper half is the ID of its annex (per-container arena),
@@ -90,7 +90,7 @@ func (w *warmValues) countUse(name uint32) int {
 		w.uses = new([1 << usesBits]uint16)
 	}
 	// The hash changes over time, which expires old counts and separates values that collide.
-	h := mix(uint64(name)^stateSalt, uint64(w.second/longWarmth+1)*stateSalt)
+	h := mix(uint64(name)^stateSalt, uint64(w.second/longIdleLimit+1)*stateSalt)
 	counter, tag := &w.uses[h>>(64-usesBits)], uint16(h)&^hotUses
 	if *counter&^hotUses != tag {
 		*counter = tag
@@ -142,7 +142,7 @@ func (st *store) warmRoom() int {
 }
 
 // shouldWarm records an access to a cold value, and reports whether the value should become warm.
-func (st *store) warms(name uint32, length int) bool {
+func (st *store) shouldWarm(name uint32, length int) bool {
 	w := &st.compression.warm
 	if w.blind {
 		return false
@@ -219,7 +219,7 @@ func (st *store) publishWarm() {
 // everySecond starts an idle check of all warm values, unless the previous check is still in progress.
 func (w *warmValues) everySecond() {
 	w.second++
-	if w.indexRefused && w.second%longWarmth == 0 { // make room by dropping indexes that may no longer be read
+	if w.indexRefused && w.second%longIdleLimit == 0 { // make room by dropping indexes that may no longer be read
 		w.dropSeekIndexes()
 	}
 	if w.unchecked == 0 {
@@ -239,7 +239,7 @@ func (st *store) checkWarm() (work int) {
 		w.unchecked--
 		v := &w.all[w.unchecked]
 		idle := w.second - v.lastUse
-		if idle >= longWarmth || idle >= shortWarmth && (full || !v.reused) || shrunk {
+		if idle >= longIdleLimit || idle >= shortIdleLimit && (full || !v.reused) || shrunk {
 			return work + st.cool(v, item.compressInSlices)
 		}
 	}

@@ -26,7 +26,7 @@ import (
 const (
 	// A part is smaller than three times commandPartBytes, which is below the minimum proto-max-bulk-len.
 	commandPartBytes = 256 << 10
-	partsTime        = "3600000" // TTL of the staging hash, in milliseconds
+	partsTTL         = "3600000" // TTL of the staging hash, in milliseconds
 )
 
 // RestoreParts is the last command in the sequence that InParts returns. It does not exist in Redis.
@@ -61,7 +61,7 @@ func (l *Layout) InParts(args [][]byte) (commands [][][]byte) {
 	}
 	name := []byte(l.TagFor(l.Slot(args[1])) + "duva:parts:" + hex.EncodeToString(digest.Sum(nil)[:16]))
 	for i, part := range parts {
-		commands = append(commands, [][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part}, [][]byte{[]byte("PEXPIRE"), name, []byte(partsTime)})
+		commands = append(commands, [][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part}, [][]byte{[]byte("PEXPIRE"), name, []byte(partsTTL)})
 	}
 	return append(commands, [][]byte{[]byte("RESTORE-PARTS"), args[1], name, []byte(strconv.Itoa(len(parts)))})
 }

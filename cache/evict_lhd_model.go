@@ -28,10 +28,10 @@ type sharedModel struct {
 	turnover lhd.Turnover
 	computed lhd.Waits
 
-	began   [lhd.TurnTicks]Millis // ring buffer of the start times of recent ticks
-	known   lhd.Tick              // number of valid entries in tickStarts
-	timed   lhd.Tick              // the latest tick in tickStarts
-	timedAt Millis                // time of the last measureTicks call, or 0
+	tickStarts [lhd.TurnTicks]Millis // ring buffer of the start times of recent ticks
+	knownTicks lhd.Tick              // number of valid entries in tickStarts
+	latestTick lhd.Tick              // the latest tick in tickStarts
+	timedAt    Millis                // time of the last measureTicks call, or 0
 
 	times tickTimes // converts ages to idle times for RDB files
 }
@@ -136,12 +136,12 @@ func (m *sharedModel) measureTicks(now Millis) {
 	tick := m.model.Now()
 	m.times.endBefore(tick, now)
 	if m.timedAt == 0 {
-		m.timed, m.timedAt = tick-1, now
+		m.latestTick, m.timedAt = tick-1, now
 	}
-	ticks, elapsed := int64(tick-m.timed), max(0, now-m.timedAt)
+	ticks, elapsed := int64(tick-m.latestTick), max(0, now-m.timedAt)
 	for back := range min(ticks, lhd.TurnTicks) {
-		m.began[(tick-lhd.Tick(back))%lhd.TurnTicks] = now - elapsed*back/ticks
+		m.tickStarts[(tick-lhd.Tick(back))%lhd.TurnTicks] = now - elapsed*back/ticks
 	}
-	m.timed, m.timedAt, m.known = tick, now, lhd.Tick(min(int64(m.known)+ticks, lhd.TurnTicks))
-	m.tickMillis.store(max(1, float32(now-m.began[(tick+1-m.known)%lhd.TurnTicks])/float32(m.known)))
+	m.latestTick, m.timedAt, m.knownTicks = tick, now, lhd.Tick(min(int64(m.knownTicks)+ticks, lhd.TurnTicks))
+	m.tickMillis.store(max(1, float32(now-m.tickStarts[(tick+1-m.knownTicks)%lhd.TurnTicks])/float32(m.knownTicks)))
 }
