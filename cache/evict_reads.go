@@ -72,8 +72,8 @@ func (it item) lookAlone(c *Call, key []byte) {
 	list.add(it.d.db, key, counter)
 }
 
-// toldUntil returns the tick up to which other replicas know about this replica's hits.
-func (l *readList) toldUntil(now lhd.Tick) lhd.Tick {
+// reportedUntil returns the tick up to which other replicas know about this replica's hits.
+func (l *readList) reportedUntil(now lhd.Tick) lhd.Tick {
 	return cmp.Or(l.earlierHit, l.firstHit, listedHit{now, true}).tick
 }
 

@@ -46,14 +46,14 @@ func (s *Space) Growth(c *Call) (g Growth) {
 		g.Value = cmd.growth(s, c)
 		g.Most += g.Value
 	case cmd.Reach != 0:
-		s.pads(c, c.Reach(), &g)
+		s.addPadding(c, c.Reach(), &g)
 	case cmd.reach != nil:
-		s.pads(c, cmd.reach(c.Args), &g)
+		s.addPadding(c, cmd.reach(c.Args), &g)
 	case len(c.Keys) > 1 && strings.Contains(cmd.KeyAccess, "RO access"):
 		g.Copies = true
 		for i := range c.Keys {
 			if it, ok := s.find(c, &c.Keys[i]); ok {
-				g.Most += it.roughly()
+				g.Most += it.roughValueBytes()
 			}
 		}
 	}
@@ -78,9 +78,9 @@ func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 		switch it, ok := s.find(c, &sources[i]); {
 		case !ok:
 		case c.Below(netLevel):
-			bytes = max(bytes, it.roughly())
+			bytes = max(bytes, it.roughValueBytes())
 		default: // the copy doesn't need the slack in its source's blocks
-			bytes = max(bytes, min(it.roughly(), s.sampledWeight(c.DB, &sources[i], c.Now, deleteSamples)))
+			bytes = max(bytes, min(it.roughValueBytes(), s.sampledWeight(c.DB, &sources[i], c.Now, deleteSamples)))
 		}
 	}
 	return bytes, to
@@ -106,7 +106,7 @@ func (c *Command) GrowthUnknown() bool {
 }
 
 // addPadding adds to g the zero bytes that the call needs to extend its string to offset.
-func (s *Space) pads(c *Call, offset int64, g *Growth) {
+func (s *Space) addPadding(c *Call, offset int64, g *Growth) {
 	if g.Value = max(0, offset); offset <= 0 || offset > maxStringBytes {
 		return // the call pads nothing, or will fail
 	}
@@ -133,7 +133,7 @@ func fieldsReach(args [][]byte) (maxOffset int64) {
 }
 
 // roughValueBytes estimates the memory of an item's value in constant time.
-func (it item) roughly() int64 {
+func (it item) roughValueBytes() int64 {
 	if !it.hasElements() {
 		return int64(it.length())
 	}

@@ -230,10 +230,11 @@ type sums struct {
 }
 
 // builtKeys breaks Tally.added down by key, so that the amount can be credited back when a later command deletes or
-// replaces the key. Amounts below builtFrom are not tracked or credited, so the bound also limits the size of the map.
+// replaces the key. Amounts below minBuiltBytes are not tracked or credited, so the bound also limits the size of the
+// map.
 type builtKeys struct{ bytes map[gainKey]int64 }
 
-const builtFrom = 256
+const minBuiltBytes = 256
 
 // Exceeded reports whether further scripts need a new bound. They do once a script has exceeded the current bound, or
 // once much of it is used up.
@@ -359,7 +360,7 @@ func (t *Tally) take(db int, k *Key) int64 {
 
 // put adds bytes to t.added and attributes them to a key, which must not have an amount yet.
 func (t *Tally) put(db int, k *Key, bytes int64) {
-	if t.added += bytes; bytes < builtFrom {
+	if t.added += bytes; bytes < minBuiltBytes {
 		return
 	}
 	if t.built == nil {

@@ -55,7 +55,7 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 		if t.in(db, k) != 0 {
 			return
 		}
-		if bytes := s.sampledWeight(db, k, c.Now, deleteSamples); bytes >= oldFrom {
+		if bytes := s.sampledWeight(db, k, c.Now, deleteSamples); bytes >= minNotedBytes {
 			t.put(db, k, bytes)
 			t.added -= bytes
 		}
@@ -71,7 +71,7 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 
 // minNotedBytes is the size of the smallest value that noteOld records, so that deleting an ordinary key doesn't
 // allocate.
-const oldFrom = 16 << 10
+const minNotedBytes = 16 << 10
 
 // beginNet is the part of begin that applies from netLevel on.
 func (t *Tally) beginNet(s *Space, c *Call) {

@@ -126,17 +126,17 @@ func (u *scriptUsage) needsMeasuring(large bool) bool {
 func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, strict bool) bool {
 	g, taken := u.gain, &u.own.claim
 	room := max(u.room-u.own.added, 0)
-	var brings int64
+	var argBytes int64
 	if c.Cmd.Flags&DenyOOM != 0 {
-		brings = c.brings()
+		argBytes = c.brings()
 	}
-	if brings > room && (strict || !u.mayStore(brings-room)) {
+	if argBytes > room && (strict || !u.mayStore(argBytes-room)) {
 		u.own.exceeded = true
 		return false
 	}
 	if c.needsNoClaim() {
 		s.DoScripted(c, cost, g.Spend)
-		taken.working, taken.kept = 0, brings
+		taken.working, taken.kept = 0, argBytes
 		u.reply = int64(c.Reply.Len())
 		return true
 	}
@@ -151,7 +151,7 @@ func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, s
 		u.own.exceeded = true
 		return false
 	}
-	taken.kept = max(taken.kept, brings)
+	taken.kept = max(taken.kept, argBytes)
 	u.reply = int64(c.Reply.Len())
 	return true
 }
@@ -247,18 +247,18 @@ func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 
 // after accounts for the changes to the keys that the method before recorded. builds is the result of prepareWrite.
 func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
-	brought := int64(c.Reply.Len()) // include the reply, because it holds the element that LMOVE added
+	maxAdded := int64(c.Reply.Len()) // include the reply, because it holds the element that LMOVE added
 	for _, arg := range c.Args[1:] {
-		brought += gainPerElement + int64(len(arg))
+		maxAdded += gainPerElement + int64(len(arg))
 	}
 	for _, w := range u.written {
 		it, exists := s.findAt(w.db, w.key, c.Now)
 		large := exists && it.slowToWeigh()
-		size := w.size + brought
+		size := w.size + maxAdded
 		if !large || builds {
 			size = s.weight(w.db, w.key, c.Now)
 		} else {
-			u.estimated += brought
+			u.estimated += maxAdded
 		}
 		u.own.added += size - w.size
 		if !large {

@@ -75,7 +75,7 @@ func (e *fieldEditor) deadlineOf(field []byte) (deadline Millis, ok bool) {
 // and must set a deadline afterwards. If the result is false, the command must only close the editor and return,
 // because it has either been rejected for lack of memory or will be rerun as a job.
 func (e *fieldEditor) allowDeadlines() bool {
-	if e.c.bounded() && e.lacksDeadlines() && !e.needsConversion() {
+	if e.c.bounded() && e.lacksDeadlines() && !e.claimConversion() {
 		return false
 	}
 	if e.kind == kindExpiringHash {
@@ -128,7 +128,7 @@ func (e *fieldEditor) lacksDeadlines() bool {
 
 // claimConversion claims the memory needed to convert the hash, and reports whether the claim fits. It only samples the
 // fields, because a hash may lose and regain its only deadline over and over.
-func (e *fieldEditor) needsConversion() bool {
+func (e *fieldEditor) claimConversion() bool {
 	it, found := e.s.find(e.c, &e.c.Keys[0])
 	if !found {
 		return true

@@ -199,7 +199,7 @@ func (ix *indexes) move(key []byte, from, to *shard) (work int) {
 }
 
 // transfer moves the contents of all indexes from one home to a new one.
-func (ix *indexes) hand(from, to *shard) {
+func (ix *indexes) transfer(from, to *shard) {
 	for _, x := range ix.all {
 		x.parts = growToIndex(x.parts, to.number)
 		x.parts[to.number], x.parts[from.number] = x.parts[from.number], nil
@@ -319,8 +319,8 @@ func (ix *indexes) buildSlice(now Millis) (more bool) {
 }
 
 const (
-	buildKeys   = 16  // keys visited in one call to build
-	skippedWork = 150 // cost of visiting a key, in the same unit as search.SliceWork
+	buildKeys    = 16  // keys visited in one call to build
+	keyVisitWork = 150 // cost of visiting a key, in the same unit as search.SliceWork
 )
 
 // build continues the walk over a shard's keys, and returns the work done. Keys that change during the build are
@@ -329,13 +329,13 @@ func (ix *indexes) build(x *storeIndex, home *shard, now Millis) (work int) {
 	p := x.part(home.number)
 	ix.source.now = now
 	p.position, _ = home.dict(0).scan(scan{from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
-		work += skippedWork
+		work += keyVisitWork
 		if it.kind() != KindString && x.def.Covers(key) {
 			work += p.Update(&ix.reader, key)
 		}
 	})
 	ix.recount(p)
-	return work + buildKeys*skippedWork
+	return work + buildKeys*keyVisitWork
 }
 
 // Prefixes returns the key prefixes that the index covers. There is always at least one, and the empty prefix covers

@@ -134,7 +134,7 @@ func moduleValue(stored []byte) value {
 // moduleRun adapts a module's command function to Command.Run.
 func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
-		if c.bounded() && !s.needsGrowth(c) {
+		if c.bounded() && !s.claimGrowth(c) {
 			return
 		}
 		m, from := s.moduleCall(c), c.Reply.Mark()
@@ -146,7 +146,7 @@ func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 
 // claimGrowth claims memory for the growth of a value that is edited in place, such as a Bloom filter, and reports
 // whether the claim fits. Other module commands claim their own memory.
-func (s *Space) needsGrowth(c *Call) bool {
+func (s *Space) claimGrowth(c *Call) bool {
 	if c.Cmd.growth == nil || c.Cmd.Group == "json" {
 		return true
 	}

@@ -57,9 +57,9 @@ type prefixSampler struct {
 	changes   uint64 // see prefixSampler.changed
 	sampledAt Millis
 
-	patience uint64 // changes required before resampling again within this period
-	period   int64
-	wanted   uint32 // the last value of shared.wanted that was served
+	changesNeeded uint64 // changes required before resampling again within this period
+	period        int64
+	wanted        uint32 // the last value of shared.wanted that was served
 }
 
 // startCensus starts sampling if it has not started yet. The Space must have all owners.
@@ -70,7 +70,7 @@ func (s *Space) startCensus() {
 	shared := &sharedCensus{census: prefix.NewCensus(len(s.stores))}
 	shared.small.Store(shared.census.Smallness(0))
 	for owner, st := range s.stores {
-		st.prefixes = &prefixSampler{st: st, shared: shared, owner: owner, patience: minChanges,
+		st.prefixes = &prefixSampler{st: st, shared: shared, owner: owner, changesNeeded: minChanges,
 			pace: max(pacedEvents/max(2, len(s.stores)), countedEvents)}
 	}
 }
@@ -133,8 +133,8 @@ func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
 		return
 	}
 	defer p.shared.mu.Unlock()
-	if p.changed() > max(uint64(p.keys/8), p.patience) || p.outgrown() && p.changed() > p.patience {
-		p.patience = min(2*p.patience, maxChanges)
+	if p.changed() > max(uint64(p.keys/8), p.changesNeeded) || p.outgrown() && p.changed() > p.changesNeeded {
+		p.changesNeeded = min(2*p.changesNeeded, maxChanges)
 		p.renew()
 	}
 	p.passEvents()
@@ -233,7 +233,7 @@ func (s *Space) SamplePrefixes() {
 		p.renew()
 	}
 	p.passEvents()
-	p.wanted, p.period, p.patience = wanted, now/samplePeriod, max(p.patience/2, minChanges)
+	p.wanted, p.period, p.changesNeeded = wanted, now/samplePeriod, max(p.changesNeeded/2, minChanges)
 	st.readPace.Relax()
 	st.removalPace.Relax()
 }

@@ -76,7 +76,7 @@ func (s *Space) foresee(c *Call) (work int64, whole bool) {
 // elementBytes estimates the memory of a key's elements.
 func (m meter) elementBytes(k *Key) int64 {
 	if it, ok := m.space.find(m.call, k); ok && it.hasElements() {
-		return it.roughly()
+		return it.roughValueBytes()
 	}
 	return 0
 }

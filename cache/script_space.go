@@ -43,8 +43,8 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 }
 
 // freeContainers frees the memory of deleted containers, in at most the given number of batches of freeBlocks blocks.
-func (st *store) freeContainers(slices int) {
-	for range slices {
+func (st *store) freeContainers(batches int) {
+	for range batches {
 		freed := st.containers.Store.Free(freeBlocks)
 		st.settleCells()
 		if !freed {

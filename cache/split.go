@@ -251,7 +251,7 @@ func (sh *shard) split() {
 	v.split, sh.follows = true, true
 	sh.setHomes(v.homes())
 	if st.indexes != nil {
-		st.indexes.hand(sh, v.children[0])
+		st.indexes.transfer(sh, v.children[0])
 	}
 }
 

@@ -93,7 +93,7 @@ type UseMark uint32
 // yet.
 func (s *Space) UseMark() UseMark {
 	st := s.stores[0]
-	return UseMark(st.reads.toldUntil(st.useClock(0).tick))
+	return UseMark(st.reads.reportedUntil(st.useClock(0).tick))
 }
 
 // HearUses applies a list from AppendUses. The argument asked is when this replica requested it. Lists from replicas
