@@ -1,7 +1,9 @@
 package netio
 
 import (
-	"sync"
+	"io"
+	"log/slog"
+	"net"
 	"testing"
 	"time"
 
@@ -34,46 +36,108 @@ func TestMessagesForAStalledNodeAreDiscardedOnlyWhenMemoryRunsOut(t *testing.T) 
 		{"a long stall with large frames", true, largeFrameFactor * stalledWrite, 5 * mib, peer.Broadcast, large, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			a, b := newTestPeer(t, 1), newTestPeer(t, 2)
-			a.Exhausted = func() bool { return tt.exhausted }
-			stalled, resume := make(chan struct{}), make(chan struct{})
-			defer close(resume)
-			stall := sync.OnceFunc(func() {
-				close(stalled)
-				<-resume
-			})
-			b.receive = func(raft.NodeID, peer.Kind, []byte) { stall() }
-			a.meet(b)
-			a.Send(b.id, peer.RaftData, nil)
-			<-stalled
-
-			o := &(*a.Peers.links.Load())[b.id].data
-			require.Eventually(t, func() bool { return !o.congested() }, patience, time.Millisecond)
-			body := make([]byte, 5*mib)
-			for queued := 0; queued < 48*mib; queued += tt.inFlight { // more than the sockets hold
-				a.Queue(b.id, peer.RaftData, body[:tt.inFlight])
-			}
-			a.Flush(b.id)
-			require.Eventually(t, func() bool {
-				c, _ := o.state()
-				return c.Used == 0
-			}, patience, time.Millisecond, "the writing goroutine takes the frames")
-			o.mu.Lock()
-			o.writing = o.writing.Add(-tt.blocked)
-			o.mu.Unlock()
-
+			o, _ := blockedOutlet(t, tt.exhausted, tt.inFlight)
+			o.backdate(tt.blocked)
 			for _, length := range tt.queued {
-				a.Send(b.id, tt.kind, body[:length])
+				o.add(tt.kind, make([]byte, length))
 			}
 			c, open := o.state()
-			if !tt.discards {
-				assert.True(t, open)
+			assert.Equal(t, !tt.discards, open)
+			if tt.discards {
+				assert.Zero(t, c.Used)
+			} else {
 				assert.Greater(t, c.Used, len(tt.queued)*tt.queued[0])
-				return
 			}
-			require.Zero(t, c.Used)
-			assert.Equal(t, linkEvent{b.id, false}, <-a.links)
-			a.log.wait(t, "queued for a stalled node")
 		})
 	}
+}
+
+func TestANodeThatKeepsReadingIsNotStalled(t *testing.T) {
+	o, remote := blockedOutlet(t, true, 1<<20)
+	o.backdate(stalledWrite)
+	_, err := io.CopyN(io.Discard, remote, 3<<20)
+	require.NoError(t, err)
+	assert.True(t, o.survivesBurst(), "the batch is old, but its write is making progress")
+	o.backdate(stalledWrite)
+	assert.False(t, o.survivesBurst())
+}
+
+func TestADistantNodeHasLongerBeforeItCountsAsStalled(t *testing.T) {
+	o, _ := blockedOutlet(t, true, 1<<20)
+	o.noteDial(stalledWrite)
+	o.noteDial(10 * stalledWrite) // a dial during a stall says nothing about the distance
+	o.backdate(stalledWrite)
+	assert.True(t, o.survivesBurst())
+	o.backdate(stalledWrite)
+	assert.False(t, o.survivesBurst())
+}
+
+func TestDiscardingMessagesClosesTheConnection(t *testing.T) {
+	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
+	a.Exhausted = func() bool { return true }
+	resume := make(chan struct{})
+	defer close(resume)
+	b.receive = func(raft.NodeID, peer.Kind, []byte) { <-resume }
+	a.meet(b)
+	o := &(*a.Peers.links.Load())[b.id].data
+	o.mu.Lock()
+	assert.Positive(t, o.fastestDial)
+	o.mu.Unlock()
+
+	body := make([]byte, 1<<20)
+	for range 48 { // more than the sockets hold
+		a.Queue(b.id, peer.RaftData, body)
+	}
+	a.Flush(b.id)
+	require.Eventually(t, func() bool {
+		c, _ := o.state()
+		return c.Used == 0
+	}, patience, time.Millisecond, "the writing goroutine takes the frames")
+	for range harmlessBacklog>>20 + 1 {
+		a.Send(b.id, peer.Broadcast, body)
+	}
+	require.Eventually(t, func() bool { // the write makes progress until the sockets are full
+		o.backdate(2 * stalledWrite)
+		a.Send(b.id, peer.Broadcast, nil)
+		c, _ := o.state()
+		return c.Used == 0
+	}, patience, time.Millisecond)
+	assert.Equal(t, linkEvent{b.id, false}, <-a.links)
+	a.log.wait(t, "queued for a stalled node")
+}
+
+// blockedOutlet returns an outlet that is writing frames of the given length to a pipe, and the other end of the pipe.
+func blockedOutlet(t *testing.T, exhausted bool, length int) (*outlet, net.Conn) {
+	p := &Peers{Exhausted: func() bool { return exhausted }, log: slog.New(slog.DiscardHandler)}
+	o := &outlet{link: &link{peers: p}, limit: dataBytes, open: true, abort: func() {}}
+	body := make([]byte, length)
+	for range 8 {
+		o.add(peer.RaftData, body)
+	}
+	local, remote := net.Pipe()
+	ended := make(chan error)
+	go func() { ended <- o.writeAll(local) }()
+	t.Cleanup(func() {
+		assert.NoError(t, remote.Close())
+		assert.Error(t, <-ended)
+	})
+	_, err := remote.Read(make([]byte, 1))
+	require.NoError(t, err)
+	return o, remote
+}
+
+// backdate makes the current write look older.
+func (o *outlet) backdate(by time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.writing = o.writing.Add(-by)
+}
+
+// survivesBurst queues more than harmlessBacklog, and reports whether the connection stays open.
+func (o *outlet) survivesBurst() bool {
+	for range harmlessBacklog>>20 + 1 {
+		o.add(peer.Broadcast, make([]byte, 1<<20))
+	}
+	_, open := o.state()
+	return open
 }
