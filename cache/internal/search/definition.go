@@ -84,8 +84,8 @@ type field struct {
 
 	algorithm           string
 	vector              vector.Spec
-	links, construction int // M and EF_CONSTRUCTION, which have no effect
-	effort              int // EF_RUNTIME
+	links, construction int // M and EF_CONSTRUCTION, which only FT.INFO uses
+	effort              int // EF_RUNTIME or SEARCH_WINDOW_SIZE
 }
 
 // defaultStopWords are the English words that Redis and Lucene ignore.
@@ -275,8 +275,8 @@ func (d *Definition) locate(a *arguments, identifier string) location {
 
 // fallbackFor returns $.city for a path such as $city, and nil for any other path.
 //
-// In an index, Redis makes the dot after $ optional, whereas JSON.GET reads $city as the member named "$city". Existing
-// indexes may rely on the second meaning for members such as "$type", so it takes precedence in each document.
+// In a Redis index, $city means $.city, whereas JSON.GET reads it as the member named "$city". Existing indexes may
+// rely on that reading for members such as "$type", so the fallback applies only to documents that have no such member.
 func fallbackFor(path string) *jsondoc.Path {
 	steps, rooted := strings.CutPrefix(path, "$")
 	if !rooted || !jsondoc.IsLegacyPath([]byte(path)) {
@@ -403,7 +403,7 @@ func (f *field) parseVector(a *arguments) {
 // field's path can match several vectors, they are kept in the record instead.
 func (f *field) inStore() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
 
-// foldsCase reports whether the values of the field are sorted and grouped in lower case.
+// foldsCase reports whether FT.SEARCH sorts the field's values in lower case. For FT.AGGREGATE, see the fold type.
 func (f *field) foldsCase() bool {
 	return f.typ != numericField && f.has("SORTABLE") && !f.has("UNF") && !f.caseSensitive
 }

@@ -1,10 +1,11 @@
-// Package search implements the FT.* commands. It indexes hashes and JSON documents by tags, numbers, geographic
-// points, words and vectors. It sees the keyspace only through a [Source], and knows nothing about shards or nodes.
+// Package search implements the indexes and queries behind the FT.* commands. It indexes hashes and JSON documents by
+// tags, numbers, geographic points, words and vectors. It sees the keyspace only through a [Source], and leaves it to
+// the caller to reach shards and nodes.
 //
 // A [Definition] is a parsed FT.CREATE. An [Index] holds the documents of one definition in one shard. A [Query] is a
-// parsed command with its result so far, and a [Search] runs one of its rounds in some shards. A [Reader] holds one
-// goroutine's scratch memory. Long operations run in slices, which are short bursts of work between which other
-// commands can run.
+// parsed command with its result so far. It makes one or more passes over all shards, called rounds, and a [Search]
+// runs one round in some of the shards. A [Reader] holds one goroutine's scratch memory. Long operations run in time
+// slices, which are short bursts of work between which other commands can run.
 //
 //	def, err := search.ParseDefinition(create)
 //	index, reader := search.NewIndex(def), &search.Reader{Source: keyspace}
@@ -46,8 +47,8 @@
 // Each document has a record with the terms of its fields, and each field has a tree that maps terms and numbers to
 // documents (its postings). A search counts the entries that each part of its query has in the trees, and takes its
 // candidates from the most selective part that every match must satisfy. If there is none, all documents are
-// candidates. Then it tests the whole query on the record of each candidate. The trees therefore affect only how long a
-// search takes, never what it finds.
+// candidates. Then it tests the whole query on the record of each candidate, so extra candidates only cost time. A KNN
+// query without a selective filter usually takes its candidates from a scan of the vectors, which may be approximate.
 //
 // Another tree holds the time at which each record becomes stale because the key or a field expires. A search first
 // updates those documents, so it never depends on the expiration cycle.
@@ -66,6 +67,6 @@
 // word positions that phrase queries would otherwise need.
 //
 // Redis scores each shard with its own statistics, so its ranking depends on how keys are distributed. We first collect
-// global statistics from all shards in a round called the survey. This costs a round trip, which is skipped if the
-// order depends only on document lengths.
+// global statistics from all shards in a round called the survey. This costs a round trip. With the default scorer, it
+// is skipped if the reply has no scores and the order depends only on document lengths.
 package search

@@ -20,7 +20,7 @@ const (
 // fusion describes how FT.HYBRID combines its two lists of hits.
 type fusion struct {
 	window   int  // number of hits taken from each list
-	linear   bool // LINEAR: sum the weighted scores; otherwise RRF: sum 1 / (constant + rank)
+	linear   bool // LINEAR: sum the weighted scores; otherwise reciprocal rank fusion (RRF): sum 1 / (constant + rank)
 	weights  [2]float64
 	constant float64
 	metric   vector.Metric
@@ -30,7 +30,7 @@ type fusion struct {
 	columns [2]int
 }
 
-// vsimClause holds the arguments of VSIM.
+// vsimClause holds the arguments of VSIM, the vector search.
 type vsimClause struct {
 	vectorClause
 	parameter string

@@ -17,12 +17,13 @@ type Index struct {
 	// search one cache miss per match.
 	pages  [][]document
 	used   bitset // document numbers in use
-	count  int    // size of used
+	count  int    // number of documents
 	failed int    // documents whose values don't fit the schema; searches never return them
 	end    uint32 // all numbers in use are below end
 	hole   uint32 // all numbers below hole are in use
 
-	// unaltered is the set of hashes in which every tag field holds a single tag that the record stores verbatim.
+	// unaltered is the set of hashes whose tag fields each hold a single tag that the record stores verbatim. GROUPBY
+	// can read such a document from its record; see shortcut.go.
 	unaltered bitset
 
 	keys     tree            // documents by key hash
@@ -36,8 +37,9 @@ type Index struct {
 	fetched     byte    // keeps the compiler from optimizing away the reads in prefetch
 	failure     failure // the last indexing failure, until its key changes
 
-	// recent is a ring buffer of the most recently changed documents, indexed by changes modulo its length. Searches
-	// that span several time slices read it. It is nil until there has been such a search.
+	// recent is a ring buffer of the most recently changed documents, and changes counts the writes to the index, which
+	// gives the position in the ring. Searches that span several time slices read it. It is nil until there has been
+	// such a search.
 	recent  *[recentChanges]uint32
 	changes uint64
 }
@@ -53,8 +55,8 @@ type failure struct{ key, reason string }
 const (
 	pageDocs = 32
 
-	// recentChanges is the number of changes between two slices that a search can catch up on. If there are more, it
-	// restarts with longer slices.
+	// recentChanges is the maximum number of changes between two time slices that a search can catch up on. If there
+	// are more, the search restarts with longer slices.
 	recentChanges = 2048
 )
 
@@ -103,7 +105,7 @@ func (x *Index) Share(key []byte, hash uint64) int {
 	return fixed/x.count + int(float64(varying)*float64(cap(x.document(doc).record))/float64(x.recordBytes))
 }
 
-// document returns the document numbered doc, which must be below end. Its record is nil if the number is not in use.
+// document returns the document numbered doc, which must be below x.end. Its record is nil if the number is not in use.
 func (x *Index) document(doc uint32) *document { return &x.pages[doc/pageDocs][doc%pageDocs] }
 
 func (x *Index) key(doc uint32) []byte { return x.document(doc).record.key() }
@@ -121,8 +123,8 @@ func (x *Index) find(key []byte, hash uint64) (doc uint32, ok bool) {
 	}
 }
 
-// prefetch pulls the records of the leading entries whose keys are at most last into the CPU cache, and returns the
-// number of those entries. Each loop follows only one pointer per document, so that the cache misses overlap.
+// prefetch counts the leading entries with key <= last, and pulls their documents' records into the CPU cache. Each
+// loop follows only one pointer per document, so that the cache misses overlap.
 func (x *Index) prefetch(entries []entry, last uint64) (n int) {
 	var documents [fanOut]*document
 	var records [fanOut]record
@@ -140,7 +142,8 @@ func (x *Index) prefetch(entries []entry, last uint64) (n int) {
 	return n
 }
 
-// Update reindexes key, which the definition must cover, from its current value. It returns the work done.
+// Update reindexes key from its current value. The definition must cover the key. It returns the work done, in the unit
+// of [SliceWork].
 func (x *Index) Update(r *Reader, key []byte) (work int) {
 	r.open(key)
 	doc, known := x.find(key, r.value.KeyHash)
@@ -263,7 +266,8 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 	return work + 3*lookupWork + 4*len(next)
 }
 
-// noteFailure updates failed and failure when a document's record changes from old to next.
+// noteFailure keeps x.failed up to date when a document's record is replaced, and clears x.failure if it was about the
+// old record. A record without fields marks a document that could not be indexed.
 func (x *Index) noteFailure(old, next record) {
 	if old != nil && len(old.fields()) == 0 {
 		x.failed--

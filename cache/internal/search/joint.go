@@ -2,9 +2,9 @@ package search
 
 import "math"
 
-// Joint is the state of a search in a shard that is about to split. Such a shard has several indexes, and documents can
-// move between them. The search visits their candidates over many time slices, but finishes all the indexes in a single
-// slice. The result is therefore exact as of that slice, just as for a single index.
+// Joint lets a search treat all of a shard's indexes as one. A shard that is about to split has several indexes, and
+// documents can move between them. The search visits their candidates over many time slices, but finishes all the
+// indexes in a single slice. The result is therefore exact as of that slice, just as for a single index.
 type Joint struct{ scans []scan }
 
 // Step is like Search.Step, but for all of a shard's indexes.
@@ -40,8 +40,8 @@ func (j *Joint) Step(s *Search, all []*Index, r *Reader, now int64) (done bool) 
 	return true
 }
 
-// visitCandidates is like Step, but stops before finishing the scan. It reports whether all candidates have been
-// visited.
+// visitCandidates is like Step, but stops before it adds the hits to the result. It returns false if the time slice ran
+// out first.
 func (s *Search) visitCandidates(x *Index, now int64) (ready bool) {
 	sc := &s.scan
 	if !s.expire(x, now) {

@@ -1,11 +1,11 @@
 package search
 
-// Limits on a definition. FT.CREATE returns an error if they are exceeded.
+// Limits on a definition. The last two also apply to searches. A command that exceeds them returns an error.
 const (
 	maxDefinitionBytes = 64 << 10 // total size of the arguments
 	maxFields          = 1024
 	maxNameBytes       = 1024 // length of an index name, field, path, prefix or parameter name
-	maxListed          = 1024 // number of prefixes, stop words, or arguments of RETURN, INFIELDS or PARAMS
+	maxListed          = 1024 // length of a counted list, such as PREFIX, STOPWORDS, RETURN or PARAMS
 )
 
 // maxRecordBytes limits the size of the values indexed from one key, and thus the duration of one Update. A larger key
@@ -30,7 +30,7 @@ const (
 const (
 	maxSteps    = 128
 	maxColumns  = 1024 + commonColumns
-	maxSortKeys = 8      // each may be followed by a direction
+	maxSortKeys = 8      // SORTBY takes up to twice as many arguments, to allow for ASC and DESC
 	maxWindow   = 10_000 // WINDOW of COMBINE; fusing the lists cannot be interrupted
 )
 

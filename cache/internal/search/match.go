@@ -11,7 +11,7 @@ type node struct {
 	op       operator
 	operands []*node
 
-	field       int       // for opTags and all later operators
+	field       int       // opTags, opWithin, opRange, opMissing: index in the schema
 	tags        [][]byte  // opTags: the sorted tags; opKeys: the sorted keys
 	patterns    []pattern // opTags
 	words       []byte    // opWords, opPhrase: the bytes to find in the output of appendWords
@@ -27,7 +27,7 @@ type node struct {
 	edits   int    // opFuzzy
 	term    int    // opWord, opTags: index of the node's first term in request.scored
 
-	stop bool // the node contains only stop words
+	stop bool // the node is treated as a stop word; see parser.combine
 }
 
 type operator uint8
@@ -40,7 +40,7 @@ const (
 	opOptional
 	opWeight
 	opWord
-	opWords  // a word with a wildcard, or any words in a literal search (see Round)
+	opWords  // a word with a wildcard, or any text in a literal search (see Round)
 	opPhrase // node.words holds the first word, and node.operands holds all words
 	opFuzzy
 	opKeys
@@ -69,8 +69,9 @@ func (p *pattern) matches(tag []byte) bool {
 	return bytes.Contains(tag, p.text)
 }
 
-// matches reports whether a successfully indexed document satisfies n. fields comes from the document's record. matches
-// looks only at the record and the vectors, so it is exact no matter which candidates the trees supplied.
+// matches reports whether a successfully indexed document satisfies n. The fields argument comes from the document's
+// record. Only the record and the vectors are consulted, so the answer is exact no matter which candidates the trees
+// supplied.
 func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	s.left -= termWork
 	switch n.op {
@@ -116,7 +117,7 @@ func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	return n.hasTag(data)
 }
 
-// exhausted reports whether the current document has exceeded its work limit. If so, it fails the search.
+// exhausted reports whether testing the current document has cost more than maxMatchWork. If so, it fails the search.
 func (s *Search) exhausted() bool {
 	if s.left >= s.scan.floor {
 		return false

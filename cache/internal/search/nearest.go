@@ -15,7 +15,7 @@ type nearest struct {
 	// and that order must hold even if a document changes later.
 	keys map[uint32][]byte
 
-	matches []vector.Match // matches not yet visited, once scanned is true
+	matches []vector.Match // results of the finished scan that have not been visited yet
 	scanned bool
 }
 
@@ -46,8 +46,7 @@ func (s *Search) newNearest() *nearest {
 	return n
 }
 
-// stepVectors is the number of vectors compared in one step of a scan. It is the smallest step that a vector.Search
-// takes.
+// stepVectors is the work budget for one step of a scan, in vectors. It equals the size of a vector.Store's pages.
 const stepVectors = 256
 
 func (s *Search) advanceNearest() {

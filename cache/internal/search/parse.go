@@ -18,7 +18,7 @@ type parser struct {
 	terms int
 	bytes int // size of the query plus the parameters substituted so far
 
-	ignored int // number of calls to ignore
+	ignored int // number of nodes that parser.ignore has returned
 }
 
 func (p *parser) fail(text string) *node {
@@ -138,7 +138,9 @@ func (p *parser) intersection(scope *[]int) (n *node, several bool) {
 	var prefix byte // the previous operand's prefix operator
 	for outer := *scope; p.seesOperand(); {
 		next := p.prefix()
-		if prefix != 0 && p.q.dialect == 1 { // in dialect 1, a prefix applies until the same prefix or ~ follows
+		// In dialect 1, a prefix operator extends over the following operands until the same operator or ~ appears. We
+		// don't support that, so one of the two must come next.
+		if prefix != 0 && p.q.dialect == 1 {
 			if next != prefix && next != '~' {
 				return p.fail(ambiguous), false
 			}
@@ -161,7 +163,8 @@ func (p *parser) prefix() byte {
 	return 0
 }
 
-// prefixed applies opNot or opOptional. A stop word is ignored together with its operator, as in "check-in".
+// prefixed applies opNot or opOptional. A stop word is ignored together with its operator, such as the "-in" of
+// "check-in".
 func (p *parser) prefixed(op operator, operand *node) *node {
 	if operand.stop {
 		return p.ignore()
@@ -169,7 +172,8 @@ func (p *parser) prefixed(op operator, operand *node) *node {
 	return &node{op: op, operands: []*node{operand}}
 }
 
-// ignore returns a node that is dropped like a stop word, even if it is the only operand for its field.
+// ignore returns a node that is dropped like a stop word. Unlike a real stop word, it is dropped even if it is a
+// field's only operand, as in @title:-the.
 func (p *parser) ignore() *node {
 	p.ignored++
 	p.q.revised = true
@@ -216,8 +220,8 @@ func (p *parser) combine(op operator, operands []*node) *node {
 	return &node{op: op, operands: operands, stop: stop}
 }
 
-// operand parses one operand and its attributes. In dialect 1, a text field also applies to the words that follow it,
-// so operand may change scope.
+// operand parses one operand and its attributes. In dialect 1, "@field:" also applies to the words after the operand,
+// so this method may change *scope.
 func (p *parser) operand(scope *[]int) (n *node) {
 	p.depth++
 	if p.depth > maxDepth {
@@ -330,7 +334,7 @@ func (p *parser) string() []byte {
 	return nil
 }
 
-// words parses a word, a phrase, a word with a * wildcard, or a lone *.
+// words parses a word or parameter with optional * wildcards, a quoted phrase, a fuzzy word, or a lone *.
 func (p *parser) words(scope []int) *node {
 	if p.peek() == '\'' && p.q.dialect == 1 && !p.q.literal && !p.sees("''") {
 		return p.looseWords(scope, p.string())

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// inFields returns a node that searches the fields in scope for words, which is all or part of the output of
-// appendWords. If words is a single complete word, inflects says whether other words with the same stem also match.
+// inFields returns a node that searches for text in the fields listed in scope. The words argument is all or part of
+// the output of appendWords. If it is a single complete word and inflects is true, other words with the same stem may
+// also match.
 func (p *parser) inFields(scope []int, words []byte, inflects bool) *node {
 	if p.q.def.isChinese() {
 		return p.chinese(scope, words, inflects)
@@ -15,7 +16,7 @@ func (p *parser) inFields(scope []int, words []byte, inflects bool) *node {
 	return p.sequence(scope, words, inflects)
 }
 
-// sequence implements inFields for words that are already in the form used in records.
+// sequence is like inFields, but any Chinese text must already have been split into characters.
 func (p *parser) sequence(scope []int, words []byte, inflects bool) *node {
 	if len(bytes.Trim(words, "\x00")) == 0 { // only punctuation
 		return &node{op: opOr}

@@ -6,12 +6,14 @@ import (
 	"math"
 )
 
-// A partial result is sent between nodes in the following format. Numbers are varints, and strings are length-prefixed.
+// A partial result is sent between nodes in the following format. Integers are varints, and strings are
+// length-prefixed.
 //
 //	partialFormat, error, total, index bytes, number of failed keys, one failed key, its reason, number of hits
-//	each hit: key, bits of the distance, 1 if it is sortable, number, text, content
+//	each hit: key, bits of the distance, 1 if it is sortable, numeric sort key, string sort key, content
 //
-// Unless the search is literal (see Round), this is followed by each hit's score, the survey counts, and the rows.
+// Unless the search is literal (see Round), this is followed by each hit's score as a float64, the survey counts, and
+// the rows.
 const partialFormat = 1
 
 const errDamaged Error = "ERR another node has sent a damaged result, or one of a later release; try again when all nodes run the same release"
@@ -89,7 +91,7 @@ func (s *Search) adopt(partial []byte) {
 	s.add(&part)
 }
 
-// decoder reads untrusted bytes. Once it has detected corruption, it returns zero values.
+// decoder reads untrusted bytes. After a read has failed, all further reads return zero values.
 type decoder struct {
 	rest    []byte
 	damaged bool
@@ -116,7 +118,7 @@ func (d *decoder) take(n uint64) (b []byte) {
 
 func (d *decoder) bytes() []byte { return d.take(d.number(math.MaxUint64)) }
 
-// hit reads one hit. If tabular is set, its cells are validated later, when they are converted to a row.
+// hit reads one hit. If tabular is set, the content consists of cells (see rows.go), which table.fill validates later.
 func (d *decoder) hit(tabular bool) hit {
 	h := hit{
 		key: d.bytes(), distance: math.Float32frombits(uint32(d.number(math.MaxUint32))),

@@ -40,7 +40,8 @@ func newCircle(field int, longitude, latitude, radius float64, unit []byte) (*no
 		return &node{}, false
 	}
 	c := &circle{finder: geo.NewFinder(s, false)}
-	if radius*s.Unit <= 500_000 && math.Abs(latitude) <= 70 && math.Abs(longitude) <= 160 { // far from the map's edges
+	// Use the tree only for a small circle that is far from the poles and the 180th meridian.
+	if radius*s.Unit <= 500_000 && math.Abs(latitude) <= 70 && math.Abs(longitude) <= 160 {
 		c.areas = s.Areas(nil)
 	}
 	return &node{op: opWithin, field: field, circle: c}, true

@@ -37,7 +37,8 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 	for _, q := range c.requests {
 		q.planScores(a)
 		q.parameters = nil
-		// Release 0.3.0 does not split Chinese text into characters, so its document lengths and scores differ.
+		// Release 0.3.0 does not split Chinese text into characters, so it would compute different scores. Marking the
+		// request as revised keeps such nodes from running it; see Round.
 		q.revised = q.revised || d.isChinese() && (q.ranked || q.surveyed)
 	}
 	return c, a.err
@@ -51,9 +52,9 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 // kind that all nodes support below feature level 5. In a literal search, words are not stemmed, all scores are 1, and
 // ties are broken by ascending key.
 //
-// Each node parses the command independently. A request is called revised if release 0.3.0 would find different rows
-// for it. Its rounds start with revisedMark, so that during a rolling upgrade it fails instead of mixing the two
-// behaviors.
+// Each node parses the command independently. A request is called revised if release 0.3.0 might answer it differently.
+// The rounds of such a request start with revisedMark, so that during a rolling upgrade it fails instead of mixing the
+// two behaviors.
 type Round []byte
 
 // revisedMark is not a valid request index, so earlier releases reject it.
@@ -66,7 +67,7 @@ func (r Round) cutMark() (Round, bool) { return bytes.CutPrefix(r, []byte{revise
 type Query struct {
 	command  *command
 	round    Round
-	searches []*Search // one per request; the last one merges the current round
+	searches []*Search // one per request begun so far; the last one merges the current round
 	pipeline *aggregate.Pipeline
 	next     func() *aggregate.Row // feeds the pipeline
 	rows     *Cursor               // the pipeline's result
@@ -189,7 +190,7 @@ func (q *Query) Finish() (done bool) {
 	case len(rows) > maxHits && q.command.cursor == nil && !s.q.listsTags:
 		s.Fail(Error(fmt.Sprintf("ERR the reply has more than %d rows: add LIMIT or WITHCURSOR", maxHits)))
 	case q.command.fusion == nil && s.q.knn == none && !slices.ContainsFunc(t.steps, changesTotal):
-		total = s.result.total // the shards may have sent only a page
+		total = s.result.total // count all matches, even if the shards sent only one page of them
 	}
 	q.rows = cmp.Or(q.command.cursor, new(Cursor))
 	q.rows.names, q.rows.rows, q.rows.total, q.rows.Bytes = t.names, rows, total, q.pipeline.Bytes()

@@ -171,7 +171,8 @@ func (r *Reader) find(l *location) ([]jsondoc.Match, error) {
 	return matches, err
 }
 
-// readJSONField reads every match of the field's path, flattening arrays by one level. It skips nulls.
+// readJSONField reads every match of the field's path. It skips nulls, and flattens arrays other than vectors by one
+// level.
 func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
 	matches, err := r.find(&f.location)
 	for i := 0; i < len(matches) && err == nil; i++ {

@@ -54,8 +54,8 @@ func (q *request) replyMap(r *resp.Reply, total int, hits []hit) {
 	})
 }
 
-// replyResults appends a RESP3 reply with count results. write(i) must append exactly pairs name-value pairs for result
-// i.
+// replyResults appends a RESP3 reply with count results. write(i) appends the name-value pairs of result i, and the
+// pairs argument says how many each result has.
 func replyResults(r *resp.Reply, total, count, pairs int, write func(i int)) {
 	r.Map(5)
 	r.Simple("attributes")

@@ -12,8 +12,8 @@ import (
 type request struct {
 	def     *Definition
 	info    bool // the command is FT.INFO, which counts all documents
-	literal bool // see Round
-	revised bool // see Round
+	literal bool // no stemming or scoring; see Round
+	revised bool // release 0.3.0 might answer differently; see Round
 
 	root    *node
 	terms   int
@@ -32,8 +32,8 @@ type request struct {
 	dialect     int
 	tabular     bool // a hit's content consists of cells; see rows.go
 	streams     bool // every match becomes a row
-	fromRecords bool // see table.groupsRecords
-	loadsHash   bool // LOAD * returns each hash as stored, so its numbers are not reformatted
+	fromRecords bool // cells may be read from records; see table.groupsRecords
+	loadsHash   bool // there is a LOAD * on hashes, so numbers keep their stored form
 	listsTags   bool // the command is FT.TAGVALS
 
 	scorer       scorer

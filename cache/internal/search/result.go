@@ -144,7 +144,8 @@ func (s *Search) add(part *result) {
 	}
 }
 
-// addHits merges sorted hits into the result in place, from back to front. All of them must make the cut.
+// addHits merges sorted hits into the result in place, from back to front. The caller passes only hits that are good
+// enough to enter the result.
 func (s *Search) addHits(added []hit) {
 	r := &s.result
 	old := min(len(r.hits), s.q.keep()-len(added))

@@ -10,14 +10,15 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// For FT.AGGREGATE and FT.HYBRID, a hit's content consists of one unnamed cell per column of the request. A search that
-// needs every match does not keep hits. Instead it appends encoded rows to chunks:
+// For FT.AGGREGATE and FT.HYBRID, a hit's content consists of one cell (a value without a name) per column of the
+// request. A search that needs every match does not keep hits. Instead it appends encoded rows to byte slices called
+// chunks:
 //
 //	row    1, or 0 if it has been retracted; key; the score if the request has withScores; content
 //	cell   aggregate.Kind; for a Number its 8 bytes; text
 
-// A chunk is full once it reaches these sizes. The first chunk grows on demand instead of being preallocated, because
-// most searches have few rows.
+// A chunk is full once it reaches chunkBytes. Because most searches have few rows, the first chunk is smaller, and
+// grows on demand instead of being preallocated.
 const (
 	chunkBytes      = 64 << 10
 	firstChunkBytes = 4 << 10
@@ -123,7 +124,7 @@ func (rb *rowBuffer) turnTo(page uint32) {
 	rb.places[page] = rb.recent
 }
 
-// emptied returns an empty buffer for the next index that reuses this buffer's pages.
+// emptied returns an empty buffer for the next scan. The new buffer reuses rb's pages.
 func (rb *rowBuffer) emptied() rowBuffer {
 	return rowBuffer{spare: slices.AppendSeq(rb.spare, maps.Values(rb.places))}
 }
@@ -217,7 +218,8 @@ func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 	return err
 }
 
-// namesAndValues returns the open hash encoded as the Text of a List. It stops once the result exceeds maxResultBytes.
+// namesAndValues returns the names and values of the open hash, encoded as an aggregate.List. It stops once the result
+// exceeds maxResultBytes.
 func (r *Reader) namesAndValues() (list []byte) {
 	r.Source.EachField(func(name, value []byte) bool {
 		list = appendBytes(appendBytes(list, name), value)

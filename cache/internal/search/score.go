@@ -79,8 +79,8 @@ func (q *request) statistics(counts []int) statistics {
 	return st
 }
 
-// scoring computes one document's score. Each product is explicitly rounded before it is added, which prevents fused
-// multiply-add, so that all architectures agree.
+// scoring computes one document's score. The float64 conversions around products prevent fused multiply-add, so that
+// all architectures agree.
 type scoring struct {
 	*Search
 	doc     uint32
@@ -145,7 +145,7 @@ func (c *scoring) either(a, b float64) float64 {
 	return a + b
 }
 
-// of returns the document's score for n, and reports whether it matches n. The score is 0 if it does not.
+// scoreNode returns the document's score for n, and reports whether it matches n. The score is 0 if it does not.
 func (c *scoring) of(n *node) (score float64, ok bool) {
 	c.left -= termWork
 	switch n.op {
@@ -198,8 +198,8 @@ func (c *scoring) ofAll(n *node) (score float64, ok bool) {
 	return score, true
 }
 
-// ofWord scores the forms of a word that occur in n's fields. As in Redis, their frequencies are counted across all
-// fields.
+// scoreWord scores the forms of a word (see word.go) that occur in n's fields. As in Redis, their frequencies are
+// counted across all text fields, not just n's.
 func (c *scoring) ofWord(n *node) (score float64, ok bool) {
 	if c.exhausted() {
 		return 0, false
@@ -229,8 +229,8 @@ func (c *scoring) ofWord(n *node) (score float64, ok bool) {
 	return score, ok
 }
 
-// ofPattern treats all words that match a pattern as one term. Its IDF is 1, because no tree counts the documents that
-// contain them.
+// scorePattern treats all words that match a wildcard or fuzzy node as one term. The term's IDF is 1, because the trees
+// cannot tell how many documents contain such a word.
 func (c *scoring) ofPattern(n *node) (score float64, ok bool) {
 	frequency := 0.0
 	c.left -= termWork * c.q.def.textsEnd
@@ -243,8 +243,8 @@ func (c *scoring) ofPattern(n *node) (score float64, ok bool) {
 	return c.term(1, frequency), frequency > 0
 }
 
-// ofTags scores a document that matches a tag node. If it matches only through a pattern, it is scored as one term with
-// an IDF of 1.
+// scoreTags scores a document that matches a tag node. If it matches only through a wildcard, it is scored as one term
+// with an IDF of 1.
 func (c *scoring) ofTags(n *node) (score float64) {
 	found := make([]uint64, 0, 16)
 	for data, _ := nthField(c.fields, n.field); len(data) > 0; {

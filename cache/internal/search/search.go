@@ -9,7 +9,7 @@ import (
 // Search runs one [Round] of a command. It scans the indexes of several shards one after another, in time slices, and
 // can merge the results of other searches. No index refers to a Search, so it can be abandoned at any time.
 type Search struct {
-	// Slice is the work budget of one slice. Tests lower it.
+	// Slice is the work budget of one time slice. Tests lower it.
 	Slice int
 
 	q        *request
@@ -34,8 +34,8 @@ type scan struct {
 	seen    uint64 // Index.changes at the end of the last slice
 	retries int    // each retry quadruples the slice budget and the number of spare hits
 
-	// The candidates come from nearest if it is not nil. Otherwise they are the entries in spans, or all documents from
-	// next onward.
+	// The candidates come from one of three sources: a scan of the vectors, ranges of tree entries, or all documents in
+	// order, in which case next is the first one not yet visited.
 	nearest *nearest
 	spans   []span
 	next    uint32
@@ -47,8 +47,8 @@ type scan struct {
 	score   float64 // the current document's score, if the search is ranked
 	rows    rowBuffer
 
-	// hits holds every match so far that could enter the result and does not sort after bound. It includes spare hits,
-	// to replace any that change later.
+	// hits holds the best matches so far, including some spares to replace any whose documents change later. If bounded
+	// is set, matches that sort after bound have been dropped.
 	hits    []hit
 	bound   hit
 	bounded bool
@@ -56,7 +56,7 @@ type scan struct {
 	bytes   int // total size of the hits or rows
 }
 
-// spareHits is the number of extra hits that a scan keeps.
+// spareHits is the number of extra hits that a scan keeps on its first attempt.
 const spareHits = 4
 
 // usualHits is a page size that few queries exceed.
@@ -96,7 +96,8 @@ func (s *Search) Spend(work int) {
 	s.endSlice()
 }
 
-// endSlice loads any postponed hits if the slice is used up, because the keyspace may change before the next one.
+// endSlice loads the hits whose content was postponed if the time slice is used up, because the keyspace may change
+// before the next slice.
 func (s *Search) endSlice() {
 	if s.Busy() {
 		s.loadPostponed()
@@ -110,11 +111,11 @@ func (s *Search) Fail(err Error) {
 	}
 }
 
-// Step continues the search in x until the slice is used up, and reports whether it is done with x.
+// Step continues the search in x until the time slice is used up, and reports whether it is done with x.
 //
-// x must be in sync with the keyspace, except for expired keys and fields, and r's Source must be a view as of now. If
-// x is not the index from the previous slice, the search discards its unfinished work and starts over in x. The
-// keyspace and the time must not change until the search is Busy or its result has been taken.
+// x must be in sync with the keyspace, except for expired keys and fields, and r's Source must show the keyspace at the
+// given time. If x is not the index from the previous slice, the search discards its unfinished work and starts over in
+// x. The keyspace and the time must not change until the search is Busy or its result has been taken.
 func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	sc := &s.scan
 	if sc.reader != r {
@@ -193,7 +194,9 @@ func (s *Search) begin(x *Index) {
 	limit := x.count
 	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
 	if stored {
-		limit /= 4 // with more candidates, it is cheaper to scan the vectors and test only the nearest
+		// If the trees yield more candidates than this, it is cheaper to scan the vectors and test only the nearest
+		// ones.
+		limit /= 4
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
@@ -220,8 +223,8 @@ func (s *Search) retry() {
 	s.begin(s.scan.index)
 }
 
-// revise retests the documents that have changed since the last slice. Its work is not charged to the slice, so that
-// every slice makes progress.
+// retestChanged retests the documents that have changed since the last slice. Its work is not charged to the slice, so
+// that every slice makes progress.
 func (s *Search) revise() {
 	sc, left := &s.scan, s.left
 	changed := make([]uint32, 0, sc.index.changes-sc.seen)
@@ -239,7 +242,7 @@ func (s *Search) revise() {
 			lost := !sc.matched.has(h.doc)
 			if lost {
 				sc.bytes -= h.size()
-				left += h.work // allow for loading it again
+				left += h.work // extend the slice, because the hit may have to be loaded again
 			}
 			return lost
 		})
@@ -264,7 +267,7 @@ func (s *Search) advance() (done bool) {
 		s.visit(sc.next)
 		sc.next++
 	default:
-		sc.next = noDoc // revise visits new documents
+		sc.next = noDoc // from here on, new documents are left to retestChanged
 		return s.finish()
 	}
 	return false
@@ -372,7 +375,7 @@ func (s *Search) addSortKey(h *hit) {
 	}
 }
 
-// room returns the number of hits that the scan keeps.
+// hitCapacity returns the number of hits that remain after pruning: those that the result needs, plus the spares.
 func (s *Search) room() int { return s.q.keep() + spareHits<<min(2*s.scan.retries, 20) }
 
 // grow accounts for memory used by the scan's hits. They may use twice the limit for a result, because some are
@@ -384,7 +387,7 @@ func (s *Search) grow(bytes int) {
 	}
 }
 
-// prune sorts the hits, and drops those for which there is no room.
+// prune sorts the hits, and drops those beyond hitCapacity.
 func (s *Search) prune() {
 	sc := &s.scan
 	if !sc.sorted {
@@ -418,7 +421,8 @@ func (s *Search) finish() (done bool) {
 	sc := &s.scan
 	s.loadQueue()
 	s.prune()
-	if sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) { // changes have used up the spare hits
+	// If changes have used up the spare hits, a match that was dropped earlier may belong in the result, so start over.
+	if sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) {
 		s.retry()
 		return false
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// The scorers that predate Redis 8 need two more statistics about a document. Both are computed on demand from its
-// words.
+// This file computes the extra statistics that the BM25, TFIDF and TFIDF.DOCNORM scorers need. They are derived on
+// demand from a document's words.
 
 // topFrequency returns the weighted frequency of the document's most common word.
 func (c *scoring) topFrequency() (top float64) {

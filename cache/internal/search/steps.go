@@ -243,8 +243,8 @@ func (c *command) parseAggregate(a *arguments, q *request) {
 	q.fromRecords = !q.withScores && c.table.groupsRecords()
 }
 
-// selectsEarly pushes row selection down to the shards if the first steps keep only one page of rows, ordered by key or
-// by a numeric field. It reports whether it did.
+// selectsEarly pushes row selection down to the shards if the first steps keep only the first earlyRows rows or fewer,
+// ordered by key or by a numeric field. It reports whether it did.
 func (t *table) selectsEarly() bool {
 	limit, field, descending := aggregate.All, none, false
 	for _, step := range t.steps {
@@ -268,8 +268,8 @@ func (t *table) selectsEarly() bool {
 	return true
 }
 
-// earlyRows is the largest page whose selection is pushed down to the shards, because a shard cannot pause while it
-// sorts a page.
+// earlyRows is the maximum number of rows that the shards are asked to select. It is small because a shard cannot pause
+// while it sorts them.
 const earlyRows = 2000
 
 // numericField returns the index of the numeric hash field that column holds, or none. JSON fields are excluded because

@@ -19,8 +19,8 @@ const (
 	termCounts // start of the counts for the terms in request.scored
 )
 
-// collectTerms adds n's terms to q.scored. It reports whether the ranking of n's matches depends on more than document
-// length.
+// collectTerms adds n's terms to q.scored. It reports whether the ranking of n's matches may depend on more than
+// document length.
 func (q *request) collectTerms(n *node) (varies bool) {
 	n.term = len(q.scored)
 	switch n.op {
@@ -55,8 +55,8 @@ func (n *node) hasScore() bool {
 // survey is the state of a survey in one index. Counts are not corrected if the index changes between time slices.
 type survey struct {
 	index  *Index
-	counts []int  // the last count is incomplete while spans is not empty
-	spans  []span // entries still to be counted, if the user may read their documents
+	counts []int  // like result.counts; the last count is incomplete while spans remain
+	spans  []span // entries whose keys must still be checked against the user's permissions
 }
 
 // advanceSurvey does some work, and reports whether the survey of an index is complete.

@@ -37,7 +37,7 @@ func appendFirstLower(dst, text []byte) ([]byte, int) {
 	b := text[0]
 	if b >= utf8.RuneSelf {
 		if r, n := utf8.DecodeRune(text); n > 1 {
-			// Go through upper case, because some capitals have two lowercase forms.
+			// Convert to upper case first, because some capitals, such as sigma, have two lowercase forms.
 			return utf8.AppendRune(dst, unicode.ToLower(unicode.ToUpper(r))), n
 		}
 	} else if 'A' <= b && b <= 'Z' {

@@ -11,8 +11,9 @@ import (
 	"duva/cache/internal/stem"
 )
 
-// A text field's tree has an entry for each word in a document, and another for each stem that differs from its word.
-// Records do not store stems, because a search needs to stem only a few of their words.
+// A text field's tree has an entry for each word in a document. If the field is stemmed, it has another for each stem
+// that differs from its word. Records do not store stems, because a search needs to stem only a few words of each
+// record.
 
 const (
 	// Document words outside this range of lengths are not stemmed.
@@ -48,7 +49,7 @@ func cutWord(data []byte) (word, rest []byte) {
 	return data[1:end], data[end:]
 }
 
-// counts reports whether a word from eachWord occupies a position and adds to the document's length.
+// isCounted reports whether a word from eachWord occupies a position and adds to the document's length.
 func (d *Definition) counts(word []byte) bool {
 	return len(word) > 0 && word[0] != emptyWord && !d.isStopWord(word)
 }

@@ -88,8 +88,8 @@ func (n *treeNode) from(e entry) []entry {
 	return nil
 }
 
-// between returns the number of entries in the range [from, to). It sums counts only from the node where the paths to
-// the two bounds diverge.
+// between returns the number of entries in the range [from, to). To save work, it first descends to the node where the
+// paths to the two bounds diverge.
 func (t *tree) between(from, to entry) int {
 	n := &t.root
 	for n.children != nil {
@@ -218,8 +218,8 @@ func (t *tree) deleteBelow(n *treeNode, e entry) {
 	}
 }
 
-// merge merges children i and i+1 of parent if both exist, and either one is empty or the result would not be nearly
-// full. It reports whether it did.
+// merge merges children i and i+1 of parent, and reports whether it did. It does nothing if one of them does not exist,
+// or if both are non-empty and the merged node would be nearly full.
 func (t *tree) merge(parent *treeNode, i int) bool {
 	if i < 0 || i+1 == len(parent.children) {
 		return false

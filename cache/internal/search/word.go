@@ -95,7 +95,7 @@ func wordWith(data, root []byte) int {
 	return -1
 }
 
-// inflects reports whether found, a word from a document, has the same stem as w.
+// inflects reports whether a word found in a document is an inflection of w's stem. The stem itself does not count.
 func (s *Search) inflects(w *word, found []byte) bool {
 	for _, known := range w.inflections {
 		if bytes.Equal(known.word, found) {
