@@ -4,8 +4,8 @@ import "encoding/binary"
 
 // A sextet is a 6-bit number. In packed form, four sextets take three bytes, with the lowest bits first.
 
-// RaiseSextets sets each byte of dst to the maximum of itself and the corresponding sextet in packed. len(dst) must be
-// a multiple of 8.
+// RaiseSextets sets each byte of dst to the maximum of itself and the corresponding sextet in packed. dst must hold one
+// sextet per byte, and its length must be a multiple of 8.
 func RaiseSextets(dst, packed []byte) {
 	if n := vectored(len(dst), 32); n > 0 {
 		raiseSextetsAVX2(dst[:n], packed[:n/4*3])
