@@ -3,7 +3,7 @@ package slab
 import "slices"
 
 const (
-	fittedFrom  = 256 << 10 // once a regular class has this many bytes, new records get fitted cells
+	fittedFrom  = 256 << 10 // size from which a regular class gets fitted classes; see the package comment
 	denseFrom   = 4 << 20   // the same under maxmemory, where free cells in extra classes displace keys
 	fittedEach  = 4         // fitted classes per regular class
 	pageBytes   = 8 << 10   // Go allocates large objects in multiples of this
@@ -21,7 +21,8 @@ func (s *Allocator) AllocFitted(n int) Ref {
 }
 
 // fit returns the class with the smallest cells that hold n bytes, among a regular class and its fitted classes. If
-// those cells waste too much and a fitted class is empty, that class is resized to fit the record.
+// even those cells waste too much and one of the fitted classes is unused, fit gives it a cell size that suits the
+// record and returns it instead.
 func (s *Allocator) fit(regular, n int) int {
 	if s.classes[regular].fitted == 0 {
 		s.classes[regular].fitted = len(s.classes)
@@ -46,7 +47,8 @@ func (s *Allocator) fit(regular, n int) int {
 	return empty
 }
 
-// dwindles reports whether a class uses so few of its cells that even its last chunk should be evacuated.
+// isUnderused reports whether a class uses so few of its cells that a chunk should be evacuated even if the other
+// chunks have no room for its records.
 func (s *Allocator) dwindles(ci uint16) bool {
 	k := &s.classes[ci]
 	if ci < classCount {
@@ -55,8 +57,8 @@ func (s *Allocator) dwindles(ci uint16) bool {
 	return k.room != none && k.live*4 < k.cells
 }
 
-// refuge returns the class that receives records evacuated from a class's victim. A fitted class does not grow to take
-// them.
+// targetClass returns the class that receives the records evacuated from a chunk of class ci. That is ci itself, unless
+// it is a fitted class that would have to grow. Then it is the regular class.
 func (s *Allocator) refuge(ci uint16) int {
 	k := &s.classes[ci]
 	if k.room == none {
@@ -70,17 +72,21 @@ func (s *Allocator) chunkBytes(ci int) int {
 	k := &s.classes[ci]
 	want, cell, tight := k.bytes, int(k.cell), s.dense || ci >= classCount
 	if k.bytes >= hugeFrom*s.Full {
-		return max(cell, min(hugeChunks*s.Full, maxCells*cell)) // so that chunk numbers last for terabytes
+		// Use huge chunks, so that chunk numbers don't run out before the class has terabytes.
+		return max(cell, min(hugeChunks*s.Full, maxCells*cell))
 	}
 	if tight {
 		want = min(want/8, max(2*largeObject, s.share/chunkPart))
 	}
 	if s.dense && ci < classCount && want < min(largeObject, s.Full) {
-		// Each owner has dozens of such classes, and their free cells could fill a small cache.
+		// Keep the first chunks small. An allocator has dozens of regular classes, and their free cells could fill a
+		// small cache.
 		switch first := s.share / firstPart; {
 		case cell > firstChunk/4 && k.victim == none:
 			return smallChunkBytes(want, min(k.bytes, s.share/pagedPart), cell)
-		case cell > firstChunk/4: // when evacuating, an enlarged chunk would become the next victim, forever
+		// During an evacuation, don't round up to whole pages. The new chunk would be so sparse that it would be
+		// evacuated next, and so on forever.
+		case cell > firstChunk/4:
 			return max(1, want/cell) * cell
 		case max(want, first) < firstChunk:
 			return max(1, max(want, first)/cell) * cell
@@ -91,7 +97,7 @@ func (s *Allocator) chunkBytes(ci int) int {
 		size <<= 1
 	}
 	if size >= maxCells*cell {
-		return maxCells * cell // a whole number of pages
+		return maxCells * cell // the most that a Ref can address; always a whole number of pages
 	}
 	best := size // a chunk that is a few pages smaller may waste less at its end
 	for less := size - pageBytes; less > max(size/2, largeObject) && best%cell > best/512; less -= pageBytes {
@@ -103,7 +109,8 @@ func (s *Allocator) chunkBytes(ci int) int {
 }
 
 // smallChunkBytes returns a chunk size of about want bytes. It prefers whole pages, up to maxBytes, if the cells fill
-// them well. Go packs other sizes into shared spans, whose gaps used a fifth of maxmemory with 64 allocators.
+// them well. The Go runtime packs other sizes into shared spans, and with 64 allocators the gaps in those spans were
+// measured at a fifth of maxmemory.
 func smallChunkBytes(want, maxBytes, cell int) int {
 	for size := max(1, want/pageBytes) * pageBytes; size <= min(maxBytes, largeObject); size += pageBytes {
 		if size%cell <= size/32 {
@@ -113,10 +120,10 @@ func smallChunkBytes(want, maxBytes, cell int) int {
 	return max(1, want/cell) * cell
 }
 
-// newChunk returns memory for a chunk of the given size and cell size. For a large chunk, it may return a spare one of
-// a different size.
+// newChunk returns memory for a chunk of about the given size. The result may differ in size, because Go rounds
+// allocations up and spare chunks are reused.
 func (s *Allocator) newChunk(size, cell int) []byte {
-	// Go would round any size in this range up to the spare chunk's size, so reusing it wastes no more than a new one.
+	// A small spare chunk fits if it is large enough, and the excess is no more than it wasted in its previous class.
 	fits := func(e extent) bool { return int(e.size-e.size%e.cell) <= size && size <= int(e.size) }
 	if i := slices.IndexFunc(s.small, fits); i >= 0 {
 		return s.takeSmall(i)

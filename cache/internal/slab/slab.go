@@ -14,7 +14,7 @@ type Ref uint32
 
 const (
 	unitBytes  = 8
-	firstChunk = 4 << 10   // size of a class's first chunk
+	firstChunk = 4 << 10   // usual size of a class's first chunk
 	fullChunk  = 256 << 10 // size of a large chunk; see Allocator.Full
 	hugeChunks = 4         // size of a huge chunk, in large chunks
 	hugeFrom   = 1024      // size, in large chunks, at which a class switches to huge chunks
@@ -26,17 +26,17 @@ const (
 	minCell = 16
 	MaxCell = 26 << 10 // holds a value of resp.OwnedBytes, 24 KiB, with a key of up to 2,040 bytes
 
-	// reserveChunks chunk numbers are reserved for commands that were already accepted when the numbers run out. That
-	// is room for 268 million small records. Space.Judge rejects later commands.
+	// reserveChunks is how many chunk numbers are still free when Exhausted becomes true and Space.Judge starts to
+	// reject commands. They are for commands that were already accepted, and can hold 268 million small records.
 	reserveChunks = 1 << 18
 
-	spareChunks = 4        // large empty chunks that are kept for reuse, 1 MiB at most
+	spareChunks = 4        // empty large chunks that are kept for reuse, up to 1 MiB in total
 	smallChunks = 32       // small empty chunks that are kept for reuse under maxmemory
-	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
+	keptChunk   = 32 << 10 // the largest empty chunk that may stay in its class; see Allocator.empty
 )
 
-// Density says how full a class's cells are kept. If fewer than Used/Of of its cells are in use and the class has at
-// least From bytes, each released cell pays for moving a few records.
+// Density says how full a class's cells are kept. If fewer than Used/Of of its cells are in use, each released cell
+// triggers moving a few records. Regular classes with fewer than From bytes are exempt.
 type Density struct {
 	Used, Of int // a fraction
 	From     int // bytes
@@ -48,7 +48,7 @@ var (
 	dense = Density{Used: 7, Of: 8, From: 64 << 10, Moves: 8}
 )
 
-// Allocator manages one owner's memory for records of up to MaxCell bytes. Call Init before using it.
+// Allocator manages memory for records of up to MaxCell bytes. Call Init before using it.
 type Allocator struct {
 	memory  []extent // indexed by chunk number; zero if the number is unused
 	chunks  []chunk  // indexed by chunk number
@@ -68,7 +68,7 @@ type Allocator struct {
 	Moved     uint64 // number of records moved
 	Dropped   uint64 // bytes of empty chunks that were left to the garbage collector
 
-	// moves updates the item that refers to a moved record. The old cell is still readable during the call.
+	// onMove updates the caller's reference to a moved record. The old cell is still readable during the call.
 	moves func(from, to Ref)
 	dense bool // see SetDense
 	share int  // see SetShare
@@ -120,7 +120,7 @@ const (
 	classCount = smallSteps + 8*7 + 5
 )
 
-// classOf returns the smallest class whose cells hold n bytes. n must be at most MaxCell.
+// classOf returns the smallest regular class whose cells hold n bytes. n must be at most MaxCell.
 func classOf(n int) int {
 	if n <= 128 {
 		return max(0, (n+7)>>3-minCell>>3)
@@ -148,7 +148,7 @@ func (s *Allocator) Suits(r Ref, n int) bool {
 	return n <= size && size <= CellFor(n)
 }
 
-// Init initializes an Allocator, which will call moves after copying a record to another cell.
+// Init initializes an Allocator, which will call onMove after copying a record to another cell.
 func (s *Allocator) Init(moves func(from, to Ref)) {
 	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MaxChunks: maxChunks - reserveChunks}
 	s.share = unlimited
@@ -193,7 +193,8 @@ func (s *Allocator) LimitSpare(bytes int) {
 	}
 }
 
-// Cells returns the number of used cells and of all cells, over the nonempty classes whose size is at least bytes.
+// Cells returns the number of used cells and the total number of cells. It counts only the nonempty classes whose
+// chunks add up to at least the given size.
 func (s *Allocator) Cells(bytes int) (live, all int) {
 	for _, k := range s.classes {
 		if k.live > 0 && k.bytes >= bytes {
@@ -254,8 +255,8 @@ func (s *Allocator) Release(r Ref) {
 	s.released = r
 }
 
-// Settle frees all released cells, and moves records if a class has become too sparse. When it is called, nothing but
-// the items may refer to cells.
+// Settle frees all released cells, and moves records if a class has become too sparse. The caller must hold no
+// references to cells other than those that the callback passed to Init updates.
 func (s *Allocator) Settle() {
 	for s.released != noRef {
 		ci := s.free()
@@ -265,7 +266,7 @@ func (s *Allocator) Settle() {
 	}
 }
 
-// Compact moves up to maxMoves records in a class that has many free cells, and reports whether it found such a class.
+// Compact moves up to maxMoves records in a class that is worth compacting, and reports whether it found such a class.
 // It makes up for the moves that FreeReleased skipped. No released cells may be waiting for Settle.
 func (s *Allocator) Compact(maxMoves int) (found bool) {
 	for ci := range s.classes {
@@ -278,7 +279,7 @@ func (s *Allocator) Compact(maxMoves int) (found bool) {
 			victim = s.emptiest(k)
 		}
 		leaves := s.dwindles(uint16(ci)) || ci >= classCount && k.victim != none
-		// Evacuate if the class is dwindling, if it is a fitted class whose evacuation has begun, or if its other
+		// Evacuate if the class is underused, if it is a fitted class whose evacuation has begun, or if its other
 		// chunks have room for the victim's records.
 		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
 			s.evacuate(uint16(ci), maxMoves)
@@ -360,8 +361,8 @@ func (s *Allocator) grow(ci int) {
 	s.list(k, number)
 }
 
-// empty handles a chunk whose last cell has been freed. It keeps the chunk if it is small and the last one in a regular
-// class, and otherwise removes it from the class.
+// empty handles a chunk whose last cell has been freed. A regular class keeps the chunk if it is small, is not being
+// evacuated, and the ring has no other chunk to allocate from. Otherwise the chunk is removed from its class.
 func (s *Allocator) empty(number int32) {
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
@@ -379,16 +380,17 @@ func (s *Allocator) empty(number int32) {
 	} else if c.listed {
 		s.unlist(k, number)
 	}
-	// In a full cache, a class of stable size keeps losing its newest chunk and needing it again.
+	// Keep a large chunk as a spare, because in a full cache, a class of stable size keeps losing its newest chunk and
+	// needing it again.
 	if size > s.Full/2 || c.cells == maxCells || s.share != unlimited && size > largeObject {
 		if len(s.spare) == spareChunks {
-			s.LimitSpare(s.spareBytes - len(s.spare[0])) // the oldest one may be unusable by any class
+			s.LimitSpare(s.spareBytes - len(s.spare[0])) // drop the oldest, which may no longer suit any class
 		}
 		s.spareBytes += size
 		s.spare = append(s.spare, s.memory[number].bytes())
 		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))
 	} else if maxBytes := min(s.Full, s.share/smallPart); s.share != unlimited && size <= min(largeObject, maxBytes/4) {
-		// In a full cache, classes with few records constantly gain and lose chunks.
+		// Keep a small one too, because in a full cache, classes with few records constantly gain and lose chunks.
 		s.keepSmall(s.memory[number], maxBytes)
 	} else {
 		s.Allocated -= size
@@ -422,8 +424,8 @@ func (s *Allocator) takeSmall(i int) []byte {
 	return memory
 }
 
-// list adds a chunk to the front of the ring. The next cells therefore come from the chunk in which a cell was just
-// freed, which is nearly full.
+// list adds a chunk to the front of the ring, so the next cell comes from it. A full chunk in which a cell is freed is
+// therefore refilled first.
 func (s *Allocator) list(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = true
@@ -454,8 +456,8 @@ func (s *Allocator) unlist(k *class, number int32) {
 
 const victimLooks = 16 // number of chunks that emptiest compares
 
-// evacuate moves up to maxMoves records from the victim to other chunks of its class. A move takes 0.1 to 0.4 us, or 2
-// us for the largest cells. Overwriting a value causes no moves as long as its size stays in the same class.
+// evacuate moves up to maxMoves records out of the class's victim chunk, first choosing a victim if there is none. A
+// move takes 0.1 to 0.4 us, or 2 us for the largest cells.
 func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 	k := &s.classes[ci]
 	if k.victim == none {
@@ -468,7 +470,7 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 		k.victim = victim
 		s.unlist(k, k.victim)
 		k.at = 0
-		if s.chunks[victim].live == 0 { // it was kept as its class's last chunk, but now there are others
+		if s.chunks[victim].live == 0 { // an empty chunk that the class had kept
 			s.empty(victim)
 			return
 		}
@@ -476,7 +478,7 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 	for moves, looks := 0, 0; moves < maxMoves && looks < 8*maxMoves; looks++ {
 		number := k.victim
 		if k.at == s.chunks[number].fresh {
-			return // the remaining cells are released and will be freed next
+			return // the victim's remaining cells have been released, and Settle will free them
 		}
 		from := Ref(uint32(number)<<indexBits | k.at)
 		old := s.At(from)[:k.cell]
@@ -496,8 +498,8 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 	}
 }
 
-// emptiest returns the chunk with the lowest fraction of used cells among the last few in the ring. It never returns
-// the chunk that cells are being allocated from.
+// emptiest returns the chunk with the lowest fraction of used cells among the last few in the ring. It skips the chunk
+// that cells are being allocated from, and returns none if there is no other.
 func (s *Allocator) emptiest(k *class) int32 {
 	if k.room == none {
 		return none
