@@ -86,6 +86,11 @@ func (a *memberActor) logChange(c *health.Change) {
 	case health.Transferred:
 		a.log.Info("leadership transferred", "leader", leader, "previous", previous, "shards", shards)
 	case health.LeaderLost:
+		if c.Previous == a.known().Self {
+			a.log.Warn("leader lost: this node stepped down; waiting for an election",
+				"previous", previous, "shards", shards, "leaderless", took)
+			return
+		}
 		a.log.Warn("leader lost; waiting for an election", "previous", previous, "shards", shards, "leaderless", took)
 	case health.QuorumLost:
 		var unreachable []string

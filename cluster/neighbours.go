@@ -144,8 +144,8 @@ func (a *memberActor) findLost() {
 	a.callMissing(missing, len(linked))
 	source, warn := a.neighbours.Search(append(linked, a.joinAddresses()...), a.now())
 	if warn {
-		a.log.Warn("no other node of the cluster answers: if their addresses changed, send this node CLUSTER MEET "+
-			"with one of the new addresses", "addresses", strings.Join(missing, ","))
+		a.log.Warn("no other node of the cluster answers: start them or fix the network; if their addresses "+
+			"changed, send this node CLUSTER MEET with one of the new addresses", "addresses", strings.Join(missing, ","))
 	}
 	if source == "" {
 		return

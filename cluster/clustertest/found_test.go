@@ -73,7 +73,8 @@ func TestScenarioBothServersGetNewAddresses(t *testing.T) { // cluster:N8
 				second.start()
 				w.pass(15 * time.Second)
 				w.net.heal()
-				require.Positive(t, w.labels["log: no other node of the cluster answers: if their addresses changed, send this node CLUSTER MEET with one of the new addresses"])
+				require.Positive(t, w.labels["log: no other node of the cluster answers: start them or fix the network; "+
+					"if their addresses changed, send this node CLUSTER MEET with one of the new addresses"])
 				if test.renewed == 0 { // neither can know the address of the other
 					require.Equal(t, "+OK", w.talk(first).do("CLUSTER", "MEET", second.peer.Addr().String(), "7000"))
 				}

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -249,6 +250,23 @@ func TestScenarioTheLogNamesTheNextLeaders(t *testing.T) {
 			w.until(restWithin, w.unrest)
 			assert.Equal(t, 2*(i+1), w.labels[message])
 		}
+	})
+}
+
+func TestScenarioALeaderWithoutFollowersLogsThatItSteppedDown(t *testing.T) {
+	const steppedDown = "log: leader lost: this node stepped down; waiting for an election"
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		followers := slices.DeleteFunc(slices.Clone(w.servers), func(s *server) bool { return s == leader })
+		for _, s := range followers {
+			s.crash(false)
+		}
+		w.Await("the leader logs that it stepped down", restWithin, func() bool { return w.labels[steppedDown] > 0 })
+		assert.Zero(t, w.labels["log: leader lost; waiting for an election"])
+		for _, s := range followers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
 	})
 }
 

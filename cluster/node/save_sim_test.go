@@ -122,6 +122,7 @@ func TestRepeatedFailuresOfADumpAreLoggedOnce(t *testing.T) {
 		}
 		assert.Contains(t, d.Text("LATENCY", "DOCTOR"), "the server is rejecting writes until a save succeeds")
 		assert.Contains(t, log.String(), `level=ERROR msg="finding raised" finding=dump-failed`)
+		assert.Contains(t, log.String(), `finding=dump-failed severity=critical subject=""`)
 		d.Do("BGSAVE")
 		w.RunFor(time.Second)
 		assert.Equal(t, 2, strings.Count(log.String(), "RDB save failed;"), "the log has the result of each BGSAVE")
