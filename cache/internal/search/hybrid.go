@@ -222,8 +222,8 @@ func (f *fusion) buildTable(a *arguments, t *table) {
 // fused is a hit from one or both searches, with its combined score.
 type fused struct {
 	*hit
-	joint  float64
-	scores [2]aggregate.Value
+	combined float64
+	scores   [2]aggregate.Value
 }
 
 // join merges the hits of both searches by key, and computes their combined scores.
@@ -243,9 +243,9 @@ func (f *fusion) join(searches []*Search) (all []fused) {
 			}
 			all[at].scores[list] = aggregate.NumberOf(score)
 			if f.linear {
-				all[at].joint += float64(f.weights[list] * score)
+				all[at].combined += float64(f.weights[list] * score)
 			} else {
-				all[at].joint += 1 / (f.constant + float64(rank+1))
+				all[at].combined += 1 / (f.constant + float64(rank+1))
 			}
 		}
 	}

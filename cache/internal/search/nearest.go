@@ -8,8 +8,8 @@ import (
 
 // nearest supplies the candidates for a KNN query by scanning all vectors.
 type nearest struct {
-	search *vector.Search
-	room   int
+	search   *vector.Search
+	capacity int
 
 	// keys remembers each document's key as of when the document was accepted. Keys break ties between equal distances,
 	// and that order must hold even if a document changes later.
@@ -21,7 +21,7 @@ type nearest struct {
 
 func (s *Search) newNearest() *nearest {
 	x, c := s.scan.index, s.q.vectors[s.q.knn]
-	n := &nearest{room: s.room(), keys: map[uint32][]byte{}}
+	n := &nearest{capacity: s.hitCapacity(), keys: map[uint32][]byte{}}
 	keyOf := func(doc uint32) []byte {
 		if key, ok := n.keys[doc]; ok {
 			return key
@@ -29,7 +29,7 @@ func (s *Search) newNearest() *nearest {
 		return x.key(doc)
 	}
 	q := vector.Query{
-		Vector: c.vector, K: n.room, Radius: c.radius, Effort: c.effort,
+		Vector: c.vector, K: n.capacity, Radius: c.radius, Effort: c.effort,
 		Less: func(a, b uint32) bool { return bytes.Compare(keyOf(a), keyOf(b)) < 0 },
 		Accept: func(doc uint32) bool {
 			key, accepted := s.accepts(doc)
@@ -58,8 +58,8 @@ func (s *Search) advanceNearest() {
 		if n.scanned = n.search.Step(components); !n.scanned {
 			return
 		}
-		if n.matches = n.search.Matches(); len(n.matches) == n.room {
-			last := n.matches[n.room-1]
+		if n.matches = n.search.Matches(); len(n.matches) == n.capacity {
+			last := n.matches[n.capacity-1]
 			s.limitTo(hit{key: n.keys[last.Doc], distance: last.Distance})
 		}
 	case len(n.matches) > 0:

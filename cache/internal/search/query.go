@@ -129,19 +129,19 @@ func (s *Search) join(c *command, round Round) bool {
 // Round returns the current round. The bytes are immutable, so other goroutines may read them.
 func (q *Query) Round() Round { return q.round }
 
-func (q *Query) present() *Search { return q.searches[len(q.searches)-1] }
+func (q *Query) current() *Search { return q.searches[len(q.searches)-1] }
 
 // Merge is like [Search.Merge] for the current round, but retains partial, because copying many rows would delay other
 // clients.
-func (q *Query) Merge(partial []byte) { q.present().adopt(partial) }
+func (q *Query) Merge(partial []byte) { q.current().adopt(partial) }
 
 // Outdated reports whether the query failed because some shard no longer has the index definition.
-func (q *Query) Outdated() bool { return q.present().result.err == ErrUnknownIndex }
+func (q *Query) Outdated() bool { return q.current().result.err == ErrUnknownIndex }
 
 // Next ends the current round, once the results of all shards have been merged. It reports whether another round has
 // begun.
 func (q *Query) Next() bool {
-	s, number := q.present(), len(q.searches)-1
+	s, number := q.current(), len(q.searches)-1
 	s.normalize()
 	switch {
 	case s.result.err != "":
@@ -173,7 +173,7 @@ func (s *Search) normalize() {
 // Finish runs the aggregation steps that follow the last round for one time slice, and reports whether the reply is
 // ready.
 func (q *Query) Finish() (done bool) {
-	s, t := q.present(), q.command.table
+	s, t := q.current(), q.command.table
 	if t == nil || s.result.err != "" {
 		return true
 	}
@@ -207,7 +207,7 @@ func changesTotal(step aggregate.Step) bool {
 
 // source returns a function that yields the rows of the merged results, and then nil.
 func (q *Query) source() func() *aggregate.Row {
-	s, f, row, streamed := q.present(), q.command.fusion, new(aggregate.Row), new(hit)
+	s, f, row, streamed := q.current(), q.command.fusion, new(aggregate.Row), new(hit)
 	fill := func(h *hit) {
 		if !q.command.table.fill(row, h) {
 			s.Fail(errDamaged)
@@ -223,7 +223,7 @@ func (q *Query) source() func() *aggregate.Row {
 		switch {
 		case i < len(joined):
 			fill(joined[i].hit)
-			row.Values[scoreColumn] = aggregate.NumberOf(joined[i].joint)
+			row.Values[scoreColumn] = aggregate.NumberOf(joined[i].combined)
 			for list, column := range f.columns {
 				row.Values[column] = joined[i].scores[list]
 			}
@@ -243,7 +243,7 @@ func (q *Query) source() func() *aggregate.Row {
 
 // Cursor returns the cursor of a successful WITHCURSOR command, or nil. After Finish, use it instead of calling Reply.
 func (q *Query) Cursor() *Cursor {
-	if q.present().result.err != "" {
+	if q.current().result.err != "" {
 		return nil
 	}
 	return q.command.cursor
@@ -251,7 +251,7 @@ func (q *Query) Cursor() *Cursor {
 
 // Reply appends the reply to a finished command. took is the execution time, which FT.HYBRID reports.
 func (q *Query) Reply(r *resp.Reply, took time.Duration) {
-	switch s := q.present(); {
+	switch s := q.current(); {
 	case q.rows == nil || s.result.err != "":
 		s.Reply(r)
 	case s.q.listsTags:

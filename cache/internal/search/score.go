@@ -97,7 +97,7 @@ func (s *Search) score(doc uint32, fields []byte) (score float64, ok bool) {
 	case mean > 0:
 		c.damping = float64(saturation * (1 - lengthShare + lengthShare*length/mean))
 	}
-	sum, ok := c.of(s.q.root)
+	sum, ok := c.scoreNode(s.q.root)
 	if !ok {
 		return 0, false
 	}
@@ -146,42 +146,42 @@ func (c *scoring) either(a, b float64) float64 {
 }
 
 // scoreNode returns the document's score for n, and reports whether it matches n. The score is 0 if it does not.
-func (c *scoring) of(n *node) (score float64, ok bool) {
+func (c *scoring) scoreNode(n *node) (score float64, ok bool) {
 	c.left -= termWork
 	switch n.op {
 	case opAll:
 		return c.term(1, 1), true
 	case opAnd, opPhrase:
-		return c.ofAll(n)
+		return c.scoreAll(n)
 	case opOr:
 		for _, operand := range n.operands {
-			part, matches := c.of(operand)
+			part, matches := c.scoreNode(operand)
 			score, ok = c.either(score, part), ok || matches
 		}
 		return score, ok
 	case opOptional:
-		score, _ = c.of(n.operands[0])
+		score, _ = c.scoreNode(n.operands[0])
 		return score, true
 	case opWeight:
-		score, ok = c.of(n.operands[0])
+		score, ok = c.scoreNode(n.operands[0])
 		return min(score*n.weight, math.MaxFloat32), ok
 	case opWord:
-		return c.ofWord(n)
+		return c.scoreWord(n)
 	case opWords, opFuzzy:
-		return c.ofPattern(n)
+		return c.scorePattern(n)
 	}
 	switch {
 	case !c.matches(n, c.doc, c.fields):
 		return 0, false
 	case n.op == opTags && !c.q.unscoredTags:
-		return c.ofTags(n), true
+		return c.scoreTags(n), true
 	case (n.op == opRange || n.op == opWithin) && !c.q.scorer.standard():
 		return c.term(1, 1), true
 	}
 	return 0, true
 }
 
-func (c *scoring) ofAll(n *node) (score float64, ok bool) {
+func (c *scoring) scoreAll(n *node) (score float64, ok bool) {
 	if n.op == opPhrase && !c.hasText(n, c.fields) {
 		return 0, false
 	}
@@ -189,7 +189,7 @@ func (c *scoring) ofAll(n *node) (score float64, ok bool) {
 		if n.op == opPhrase && c.q.def.isStopWord(operand.word.terms[written]) {
 			continue
 		}
-		part, ok := c.of(operand)
+		part, ok := c.scoreNode(operand)
 		if !ok {
 			return 0, false
 		}
@@ -200,7 +200,7 @@ func (c *scoring) ofAll(n *node) (score float64, ok bool) {
 
 // scoreWord scores the forms of a word (see word.go) that occur in n's fields. As in Redis, their frequencies are
 // counted across all text fields, not just n's.
-func (c *scoring) ofWord(n *node) (score float64, ok bool) {
+func (c *scoring) scoreWord(n *node) (score float64, ok bool) {
 	if c.exhausted() {
 		return 0, false
 	}
@@ -231,7 +231,7 @@ func (c *scoring) ofWord(n *node) (score float64, ok bool) {
 
 // scorePattern treats all words that match a wildcard or fuzzy node as one term. The term's IDF is 1, because the trees
 // cannot tell how many documents contain such a word.
-func (c *scoring) ofPattern(n *node) (score float64, ok bool) {
+func (c *scoring) scorePattern(n *node) (score float64, ok bool) {
 	frequency := 0.0
 	c.left -= termWork * c.q.def.textsEnd
 	for i, data := range c.q.def.texts(c.fields) {
@@ -245,7 +245,7 @@ func (c *scoring) ofPattern(n *node) (score float64, ok bool) {
 
 // scoreTags scores a document that matches a tag node. If it matches only through a wildcard, it is scored as one term
 // with an IDF of 1.
-func (c *scoring) ofTags(n *node) (score float64) {
+func (c *scoring) scoreTags(n *node) (score float64) {
 	found := make([]uint64, 0, 16)
 	for data, _ := nthField(c.fields, n.field); len(data) > 0; {
 		var tag []byte

@@ -164,7 +164,7 @@ func (s *Search) follow(x *Index) {
 	case x.changes-sc.seen > recentChanges:
 		s.retry()
 	default:
-		s.revise()
+		s.retestChanged()
 	}
 }
 
@@ -187,7 +187,7 @@ func (s *Search) begin(x *Index) {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}
 	sc.matched = append(sc.matched, make(bitset, len(x.used))...)
-	sc.hits = slices.Grow(sc.hits, 2*min(s.room(), usualHits))
+	sc.hits = slices.Grow(sc.hits, 2*min(s.hitCapacity(), usualHits))
 	if last := s.last(); last != nil {
 		sc.bound, sc.bounded = *last, true
 	}
@@ -225,7 +225,7 @@ func (s *Search) retry() {
 
 // retestChanged retests the documents that have changed since the last slice. Its work is not charged to the slice, so
 // that every slice makes progress.
-func (s *Search) revise() {
+func (s *Search) retestChanged() {
 	sc, left := &s.scan, s.left
 	changed := make([]uint32, 0, sc.index.changes-sc.seen)
 	matched := sc.total
@@ -348,7 +348,7 @@ func (s *Search) visit(doc uint32) {
 	}
 	sc.hits, sc.sorted = append(sc.hits, h), false
 	s.grow(h.size())
-	if len(sc.hits) >= 2*s.room() {
+	if len(sc.hits) >= 2*s.hitCapacity() {
 		s.prune()
 	}
 }
@@ -376,7 +376,7 @@ func (s *Search) addSortKey(h *hit) {
 }
 
 // hitCapacity returns the number of hits that remain after pruning: those that the result needs, plus the spares.
-func (s *Search) room() int { return s.q.keep() + spareHits<<min(2*s.scan.retries, 20) }
+func (s *Search) hitCapacity() int { return s.q.keep() + spareHits<<min(2*s.scan.retries, 20) }
 
 // grow accounts for memory used by the scan's hits. They may use twice the limit for a result, because some are
 // discarded in the end.
@@ -395,8 +395,8 @@ func (s *Search) prune() {
 		s.left -= len(sc.hits) * lookupWork
 		sc.sorted = true
 	}
-	if room := s.room(); len(sc.hits) > room {
-		s.limitTo(sc.hits[room-1])
+	if capacity := s.hitCapacity(); len(sc.hits) > capacity {
+		s.limitTo(sc.hits[capacity-1])
 	}
 }
 

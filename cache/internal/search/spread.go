@@ -14,7 +14,7 @@ func (c *scoring) topFrequency() (top float64) {
 	for i, data := range c.q.def.texts(c.fields) {
 		for word := range eachWord(data) {
 			c.left -= visitWork
-			if c.q.def.counts(word) {
+			if c.q.def.isCounted(word) {
 				key := termKey(word)
 				frequencies[key] += occurrenceWeight(c.q.def.fields[i].weight)
 				top = max(top, frequencies[key])
@@ -57,7 +57,7 @@ func (c *scoring) positions(n *node) (list []int) {
 	for i, data := range c.q.def.texts(c.fields) {
 		for len(data) > 1 && !c.exhausted() {
 			word, rest := cutWord(data)
-			if c.q.def.counts(word) {
+			if c.q.def.isCounted(word) {
 				position++
 				if c.matchesWord(n, &c.q.def.fields[i], data[:len(word)+2]) {
 					list = append(list, position)

@@ -50,7 +50,7 @@ func cutWord(data []byte) (word, rest []byte) {
 }
 
 // isCounted reports whether a word from eachWord occupies a position and adds to the document's length.
-func (d *Definition) counts(word []byte) bool {
+func (d *Definition) isCounted(word []byte) bool {
 	return len(word) > 0 && word[0] != emptyWord && !d.isStopWord(word)
 }
 
@@ -93,7 +93,7 @@ func (d *Definition) appendLength(r record) record {
 	for i, data := range d.texts(r.fields()) {
 		each := occurrenceWeight(d.fields[i].weight)
 		for word := range eachWord(data) {
-			if d.counts(word) {
+			if d.isCounted(word) {
 				length += each
 			}
 		}

@@ -27,8 +27,8 @@ type word struct {
 }
 
 type inflection struct {
-	word    []byte
-	hasStem bool
+	word     []byte
+	sameStem bool
 }
 
 // maxInflections limits the size of word.inflections. Any further words are stemmed every time.
@@ -36,7 +36,7 @@ const maxInflections = 8
 
 func (d *Definition) newWord(text []byte, stemmed bool) *word {
 	w := &word{terms: [forms][]byte{written: text}, root: text}
-	if !stemmed || len(text) > maxStemmedBytes || text[0] == '\'' || !d.counts(text) {
+	if !stemmed || len(text) > maxStemmedBytes || text[0] == '\'' || !d.isCounted(text) {
 		return w
 	}
 	marked := stem.Append([]byte{stemMark}, text)
@@ -99,17 +99,17 @@ func wordWith(data, root []byte) int {
 func (s *Search) inflects(w *word, found []byte) bool {
 	for _, known := range w.inflections {
 		if bytes.Equal(known.word, found) {
-			return known.hasStem
+			return known.sameStem
 		}
 	}
 	r := s.scan.reader
 	r.stem = s.q.def.stemOf(r.stem, found)
 	s.left -= lookupWork
-	hasStem := bytes.Equal(r.stem, w.terms[inflected])
+	sameStem := bytes.Equal(r.stem, w.terms[inflected])
 	if len(w.inflections) < maxInflections && len(found) <= maxStemmedBytes {
-		w.inflections = append(w.inflections, inflection{bytes.Clone(found), hasStem})
+		w.inflections = append(w.inflections, inflection{bytes.Clone(found), sameStem})
 	}
-	return hasStem
+	return sameStem
 }
 
 // frequency returns how many times text node n matches in a field's data. A word may be counted for more than one form.
@@ -123,7 +123,7 @@ func (s *Search) frequency(n *node, f *field, data []byte) (count int) {
 		return counts[written] + counts[inflected] + counts[bare]
 	case opFuzzy:
 		for word := range eachWord(data) {
-			if s.withinEditDistance(word, n.letters, n.edits) && s.q.def.counts(word) {
+			if s.withinEditDistance(word, n.letters, n.edits) && s.q.def.isCounted(word) {
 				count++
 			}
 		}

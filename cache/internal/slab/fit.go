@@ -14,7 +14,7 @@ const (
 func (s *Allocator) AllocFitted(n int) Ref {
 	ci := classOf(n)
 	k := &s.classes[ci]
-	if k.room == none && ci >= smallSteps && k.bytes >= fittedFrom && (!s.dense || k.bytes >= denseFrom) {
+	if k.current == none && ci >= smallSteps && k.bytes >= fittedFrom && (!s.dense || k.bytes >= denseFrom) {
 		ci = s.fit(ci, n)
 	}
 	return s.allocIn(ci)
@@ -27,7 +27,7 @@ func (s *Allocator) fit(regular, n int) int {
 	if s.classes[regular].fitted == 0 {
 		s.classes[regular].fitted = len(s.classes)
 		for range fittedEach {
-			s.classes = append(s.classes, class{room: none, victim: none})
+			s.classes = append(s.classes, class{current: none, victim: none})
 		}
 	}
 	cell := uint32(n+unitBytes-1) &^ (unitBytes - 1)
@@ -49,19 +49,19 @@ func (s *Allocator) fit(regular, n int) int {
 
 // isUnderused reports whether a class uses so few of its cells that a chunk should be evacuated even if the other
 // chunks have no room for its records.
-func (s *Allocator) dwindles(ci uint16) bool {
+func (s *Allocator) isUnderused(ci uint16) bool {
 	k := &s.classes[ci]
 	if ci < classCount {
-		return k.room != none && k.live*2 < k.cells && k.bytes > s.share/sparsePart
+		return k.current != none && k.live*2 < k.cells && k.bytes > s.share/sparsePart
 	}
-	return k.room != none && k.live*4 < k.cells
+	return k.current != none && k.live*4 < k.cells
 }
 
 // targetClass returns the class that receives the records evacuated from a chunk of class ci. That is ci itself, unless
 // it is a fitted class that would have to grow. Then it is the regular class.
-func (s *Allocator) refuge(ci uint16) int {
+func (s *Allocator) targetClass(ci uint16) int {
 	k := &s.classes[ci]
-	if k.room == none {
+	if k.current == none {
 		return classOf(int(k.cell))
 	}
 	return int(ci)

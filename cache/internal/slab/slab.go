@@ -69,9 +69,9 @@ type Allocator struct {
 	Dropped   uint64 // bytes of empty chunks that were left to the garbage collector
 
 	// onMove updates the caller's reference to a moved record. The old cell is still readable during the call.
-	moves func(from, to Ref)
-	dense bool // see SetDense
-	share int  // see SetShare
+	onMove func(from, to Ref)
+	dense  bool // see SetDense
+	share  int  // see SetShare
 
 	// Tests lower these limits.
 	Density   Density
@@ -81,14 +81,14 @@ type Allocator struct {
 
 // class holds all cells of one size. Its chunks that have free cells form a ring, linked by chunk.next and chunk.prev.
 type class struct {
-	cell   uint32 // cell size in bytes
-	room   int32  // the chunk in the ring to allocate from, or none if the ring is empty
-	victim int32  // the chunk being evacuated, which is not in the ring, or none
-	at     uint32 // index of the next cell to evacuate
-	bytes  int    // total size of its chunks
-	cells  int    // number of cells in its chunks
-	live   int    // number of cells in use
-	fitted int    // for a regular class, the index of its first fitted class, or 0
+	cell    uint32 // cell size in bytes
+	current int32  // the chunk in the ring to allocate from, or none if the ring is empty
+	victim  int32  // the chunk being evacuated, which is not in the ring, or none
+	at      uint32 // index of the next cell to evacuate
+	bytes   int    // total size of its chunks
+	cells   int    // number of cells in its chunks
+	live    int    // number of cells in use
+	fitted  int    // for a regular class, the index of its first fitted class, or 0
 }
 
 // extent is a chunk's memory. Every key lookup reads one, so it is kept to half the size that it would have with a
@@ -149,8 +149,8 @@ func (s *Allocator) Suits(r Ref, n int) bool {
 }
 
 // Init initializes an Allocator, which will call onMove after copying a record to another cell.
-func (s *Allocator) Init(moves func(from, to Ref)) {
-	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MaxChunks: maxChunks - reserveChunks}
+func (s *Allocator) Init(onMove func(from, to Ref)) {
+	*s = Allocator{onMove: onMove, Density: loose, Full: fullChunk, MaxChunks: maxChunks - reserveChunks}
 	s.share = unlimited
 	s.Reset()
 }
@@ -158,12 +158,12 @@ func (s *Allocator) Init(moves func(from, to Ref)) {
 // Reset frees all cells at once. It preserves the settings and the cumulative counters.
 func (s *Allocator) Reset() {
 	*s = Allocator{
-		moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, released: noRef,
+		onMove: s.onMove, Moved: s.Moved, Dropped: s.Dropped, released: noRef,
 		dense: s.dense, share: s.share, Density: s.Density, Full: s.Full, MaxChunks: s.MaxChunks,
 	}
 	s.classes = make([]class, classCount)
 	for i := range s.classes {
-		s.classes[i] = class{cell: uint32(cellBytes(i)), room: none, victim: none}
+		s.classes[i] = class{cell: uint32(cellBytes(i)), current: none, victim: none}
 	}
 }
 
@@ -221,10 +221,10 @@ func (s *Allocator) Alloc(n int) Ref { return s.allocIn(classOf(n)) }
 // allocIn allocates a cell in class ci.
 func (s *Allocator) allocIn(ci int) Ref {
 	k := &s.classes[ci]
-	if k.room == none {
+	if k.current == none {
 		s.grow(ci)
 	}
-	number := k.room
+	number := k.current
 	c := &s.chunks[number]
 	r := Ref(number) << indexBits
 	if c.free != 0 {
@@ -278,10 +278,10 @@ func (s *Allocator) Compact(maxMoves int) (found bool) {
 		if victim == none {
 			victim = s.emptiest(k)
 		}
-		leaves := s.dwindles(uint16(ci)) || ci >= classCount && k.victim != none
+		draining := s.isUnderused(uint16(ci)) || ci >= classCount && k.victim != none
 		// Evacuate if the class is underused, if it is a fitted class whose evacuation has begun, or if its other
 		// chunks have room for the victim's records.
-		if leaves || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
+		if draining || victim != none && k.cells-k.live >= int(s.chunks[victim].cells) {
 			s.evacuate(uint16(ci), maxMoves)
 			return true
 		}
@@ -367,7 +367,7 @@ func (s *Allocator) empty(number int32) {
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
 	size := int(s.memory[number].size)
-	last := k.room == none || k.room == number && c.next == number
+	last := k.current == none || k.current == number && c.next == number
 	if last && size <= min(keptChunk, s.share/keptPart) && c.class < classCount && number != k.victim {
 		c.free, c.fresh = 0, 0
 		if !c.listed {
@@ -429,28 +429,28 @@ func (s *Allocator) takeSmall(i int) []byte {
 func (s *Allocator) list(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = true
-	if k.room == none {
+	if k.current == none {
 		c.next, c.prev = number, number
 	} else {
-		next := &s.chunks[k.room]
-		c.next, c.prev = k.room, next.prev
+		next := &s.chunks[k.current]
+		c.next, c.prev = k.current, next.prev
 		s.chunks[next.prev].next = number
 		next.prev = number
 	}
-	k.room = number
+	k.current = number
 }
 
 func (s *Allocator) unlist(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = false
 	if c.next == number {
-		k.room = none
+		k.current = none
 		return
 	}
 	s.chunks[c.prev].next = c.next
 	s.chunks[c.next].prev = c.prev
-	if k.room == number {
-		k.room = c.next
+	if k.current == number {
+		k.current = c.next
 	}
 }
 
@@ -462,8 +462,8 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 	k := &s.classes[ci]
 	if k.victim == none {
 		victim := s.emptiest(k)
-		if s.dwindles(ci) {
-			victim = s.chunks[k.room].prev
+		if s.isUnderused(ci) {
+			victim = s.chunks[k.current].prev
 		} else if victim == none || (s.dense || ci >= classCount) && k.cells-k.live < int(s.chunks[victim].cells) {
 			return // no chunk to evacuate, or not enough free cells in the others
 		}
@@ -486,9 +486,9 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 		if binary.LittleEndian.Uint32(old[4:]) == freeMark {
 			continue
 		}
-		to := s.allocIn(s.refuge(ci))
+		to := s.allocIn(s.targetClass(ci))
 		copy(s.At(to), old)
-		s.moves(from, to)
+		s.onMove(from, to)
 		s.drop(from)
 		s.Moved++
 		moves++
@@ -501,12 +501,12 @@ func (s *Allocator) evacuate(ci uint16, maxMoves int) {
 // emptiest returns the chunk with the lowest fraction of used cells among the last few in the ring. It skips the chunk
 // that cells are being allocated from, and returns none if there is no other.
 func (s *Allocator) emptiest(k *class) int32 {
-	if k.room == none {
+	if k.current == none {
 		return none
 	}
-	best, number := int32(none), s.chunks[k.room].prev
+	best, number := int32(none), s.chunks[k.current].prev
 	for range victimLooks {
-		if number == k.room {
+		if number == k.current {
 			break
 		}
 		c := &s.chunks[number]
