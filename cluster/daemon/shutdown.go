@@ -23,7 +23,8 @@ func (p *process) wait() (status int) {
 		case err := <-p.loaded:
 			if err != nil {
 				p.log.Error("cannot load the RDB file; exiting without changing it",
-					"error", err, "advice", "fix the cause, or move the file away to start without its keys")
+					"error", err, "advice", "fix the cause, or move the file away to start without its keys; "+
+						"duva --recover can salvage the keys of a damaged file")
 				return exitFailed
 			}
 			p.log.Info("Ready to accept connections")

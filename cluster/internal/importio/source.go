@@ -145,7 +145,8 @@ func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error)
 		}
 		_ = c.Close()
 		if lost {
-			err = fmt.Errorf("%w; if this repeats, raise client-output-buffer-limit for replicas at the source", err)
+			err = fmt.Errorf("%w; if this repeats, raise client-output-buffer-limit for replicas at the source, "+
+				"or set repl-diskless-sync yes there if it cannot write to its disk", err)
 		}
 		for c = nil; c == nil; {
 			if !lost || !m.interrupted(err) {
