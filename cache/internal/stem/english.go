@@ -19,7 +19,8 @@ func Append(dst, text []byte) []byte {
 	text = bytes.TrimPrefix(text, []byte("'"))
 	dst = slices.Grow(dst, len(text))
 	w := word{letters: dst[len(dst):]}
-	// No step changes a non-ASCII letter, or anything before one.
+	// The steps work on one byte per character. They never change a non-ASCII letter or anything before one, so that
+	// fixed part is copied back from text afterwards.
 	fixedBytes, fixedLetters := 0, 0
 	for i, b := range text {
 		if b == 'y' && (i == 0 || isVowel(w.letters[len(w.letters)-1])) {
@@ -38,12 +39,13 @@ func Append(dst, text []byte) []byte {
 	return whole
 }
 
-// Root returns the prefix that all words with the given stem share, except for words that start with an apostrophe.
+// Root returns a prefix that all words with the given stem share, except for words that start with an apostrophe.
 func Root(stem []byte) []byte {
 	switch n := len(stem); {
 	case n > 2 && bytes.HasSuffix(stem, []byte("ie")): // as in "die", the stem of "dying"
 		return stem[:n-2]
-	case n > 1 && isAny(stem[n-1], "eily"): // as in the stems of hoping, happy, sensibility and skies
+	// The stemmer may have added or changed the last letter, as it does for hoping, happy, sensibility and skies.
+	case n > 1 && isAny(stem[n-1], "eily"):
 		return stem[:n-1]
 	}
 	return stem
