@@ -11,7 +11,7 @@ import (
 	"duva/resp"
 )
 
-// This file implements the commands that add and remove entries.
+// This file implements XADD, XTRIM, XDEL and XSETID.
 
 const (
 	errStreamID     = "ERR Invalid stream ID specified as stream command argument"
@@ -54,7 +54,8 @@ func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 	return id, ok
 }
 
-// parseUnsigned parses a number like C's strtoull, which accepts leading whitespace, a sign and leading zeros.
+// parseUnsigned parses a number as Redis does. It rejects an ordinary negative integer, and otherwise follows C's
+// strtoull, which accepts leading whitespace, a sign and leading zeros.
 func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	if n, ok := resp.ParseInt(arg); ok {
 		return uint64(n), n >= 0
@@ -114,7 +115,7 @@ type addition struct {
 	fieldsAt int
 
 	references stream.References
-	newOption  string // the first option that level 3 doesn't support, or ""
+	newOption  string // the first option that needs feature level 4, or ""
 	message    message
 }
 
@@ -198,7 +199,7 @@ options:
 	return a, ""
 }
 
-// AdditionLevel returns the OptionLevel of XADD or XTRIM.
+// AdditionLevel returns the cache.Command.OptionLevel function for XADD or, if adds is false, for XTRIM.
 func AdditionLevel(adds bool) func([][]byte) (int, string) {
 	return func(args [][]byte) (level int, option string) {
 		if a, _ := parseAddition(args, adds, false); a.newOption != "" {
@@ -208,7 +209,8 @@ func AdditionLevel(adds bool) func([][]byte) (int, string) {
 	}
 }
 
-// quickTrim is how many entries XADD can remove without counting as slow.
+// quickTrim is the most work that a trim can do without being timed for SLOWLOG. Each removed entry counts as one, and
+// so does each lookup in a consumer group.
 const quickTrim = 200
 
 // trimStream removes the oldest entries, and returns how many it removed.
@@ -261,7 +263,7 @@ func XAdd(c *Call) {
 	id, errText := a.next(c, o.Last)
 	if errText != "" {
 		if m.producer != nil {
-			c.closeSilently(o, 0) // replyIfDuplicate may have forgotten expired names
+			c.closeSilently(o, 0) // replyIfDuplicate may have removed expired idempotent ids
 		}
 		c.Reply.Error(errText)
 		return

@@ -21,7 +21,7 @@ type Call struct {
 
 	Effects *replicacmd.Writer // receives the effects for Redis replicas; nil if there is no need
 
-	value  *types.Container // the container that was read last
+	value  *types.Container // the container from the most recent read or peek
 	opened openedStream
 }
 
@@ -29,7 +29,8 @@ type Call struct {
 type Keyspace interface {
 	module.Containers
 
-	// Memory returns the scratch memory for a key. It caches positions in streams, so each owner of keys has its own.
+	// Memory returns the scratch memory for the stream at a key. It caches positions in streams, so each store has its
+	// own.
 	Memory(key int) *stream.Memory
 
 	// Below reports whether the call comes from a log entry with a lower feature level than the given one.
@@ -41,7 +42,8 @@ type Keyspace interface {
 	// Takes is the same as module.Keyspace.Takes.
 	Takes(working, kept int) bool
 
-	// Reuse frees the old cells of a key's blocks that have grown. Nothing may still point into them.
+	// Reuse frees the memory that blocks in the key's store left behind when they grew, so that the running command can
+	// use it again. The caller must not hold pointers into that memory.
 	Reuse(key int)
 
 	// Affords returns how many times a Bounded call could take this much memory.

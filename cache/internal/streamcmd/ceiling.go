@@ -11,7 +11,8 @@ const errMaxPending = "OOM a stream cannot have more than %d pending entries: ac
 
 // fitsPending reports whether a stream has room for n more pending entries.
 func (c *Call) fitsPending(o *openedStream, n int64) bool {
-	if n == 0 || int64(o.value.Len())+n <= c.MostPending { // the container's length includes every pending entry
+	// The container's length includes every pending entry, so it is a cheap upper bound.
+	if n == 0 || int64(o.value.Len())+n <= c.MostPending {
 		return true
 	}
 	o.EachGroup(func(_ []byte, g stream.Group) { n += int64(o.PendingOf(g, stream.Consumer{})) })
@@ -28,9 +29,10 @@ func (c *Call) needPending(o *openedStream, n int64) bool {
 }
 
 const (
-	deliveredBytes = 64  // per pending entry, in its group's and its consumer's lists
-	workingBytes   = 96  // per entry, for its id and its reply
-	resizedBytes   = 640 // like workingBytes, plus the old cells of growing blocks, which stay until the command ends
+	deliveredBytes = 64 // per pending entry, in its group's and its consumer's lists
+	workingBytes   = 96 // per entry, for its id and its reply
+	// resizedBytes replaces workingBytes when the old copies of growing blocks stay allocated until the command ends.
+	resizedBytes = 640
 )
 
 // needDelivery is like needPending, for the new entries that XREADGROUP would deliver with this count. Without Rations,
@@ -54,8 +56,9 @@ func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 	return c.needPending(g.openedStream, min(limit, g.Count(first, stream.MaxID)))
 }
 
-// ration returns how many entries XREADGROUP may deliver within its memory budget. If a consumer were rejected, it
-// would keep asking for the same backlog, so it gets the entries that fit now, and the rest on its next call.
+// ration returns how many entries XREADGROUP may deliver within its memory budget. Rejecting the command would not
+// help, because the consumer would keep asking for the same backlog. Instead, it gets the entries that fit now, and the
+// rest on later calls.
 func (c *Call) ration(o *reading) int64 {
 	if !c.Bounded || !c.Rations || o.silent && !o.claims {
 		return math.MaxInt64
@@ -63,7 +66,8 @@ func (c *Call) ration(o *reading) int64 {
 	return c.Affords(o.workingBytes(), deliveredBytes)
 }
 
-// takeRation reserves memory for n entries. If the ration is 0, one entry is delivered anyway, and reserves nothing.
+// takeRation reserves memory for n entries. It reserves nothing if the ration is unlimited or 0. With a ration of 0,
+// the caller still delivers one entry.
 func (c *Call) takeRation(o *reading, n int, ration int64) {
 	if ration > 0 && ration < math.MaxInt64 {
 		c.Takes(n*o.workingBytes(), n*deliveredBytes)
@@ -77,9 +81,9 @@ func (o *reading) workingBytes() int {
 	return workingBytes
 }
 
-// deliverNew makes new entries pending, in chunks. Unless the consumer is the newest one, the entries are inserted one
-// at a time, and without chunking, the old cells of the growing blocks would take ten times as much memory as the
-// entries.
+// deliverNew makes new entries pending. Unless the consumer is the newest one, the entries are inserted one at a time,
+// and the blocks that hold them grow repeatedly. The old copies of those blocks would take ten times as much memory as
+// the entries, so deliverNew works in chunks and frees the copies in between.
 func (c *Call) deliverNew(g *openedGroup, consumer stream.Consumer, ids []stream.ID) {
 	const part = 4096
 	for ; len(ids) > part; ids = ids[part:] {

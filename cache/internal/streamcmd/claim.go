@@ -23,7 +23,7 @@ const (
 type release struct {
 	ids    [][]byte
 	count  int64 // the new delivery count, or -1 to derive it from the old one
-	silent bool  // don't count the last delivery
+	silent bool  // SILENT: don't count the last delivery
 	force  bool  // also release entries that are not pending
 }
 
@@ -138,7 +138,7 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 	return len(claimed)
 }
 
-// oneMore increments a delivery count. It saturates at the maximum, which XNACK FATAL sets.
+// oneMore increments a delivery count. From feature level 4 on, it saturates at the maximum, which XNACK FATAL sets.
 func oneMore(c *Call, deliveries int64) int64 {
 	if deliveries == math.MaxInt64 && !c.Legacy {
 		return deliveries

@@ -34,7 +34,8 @@ func referencesOf(arg []byte) (how stream.References, ok bool) {
 	return stream.KeepReferences, module.Is(arg, "keepref")
 }
 
-// cutIDs parses "IDS count id ..." at the start of args. errText is invalid, tooFew or "".
+// cutIDs parses "IDS count id ..." at the start of args. The arguments invalid and tooFew are the error messages to
+// return for an invalid count and for too few ids.
 func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, errText string) {
 	switch n, ok := resp.ParseInt(args[1]); {
 	case !ok || n < 1:
@@ -49,11 +50,11 @@ func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, errText 
 // deletion counts the effects of XDELEX or XACKDEL.
 type deletion struct {
 	how              stream.References
-	deleted, changes int // changes only counts changes to groups
+	deleted, changes int // the number of deleted entries, and of changes to groups
 }
 
 // begin parses the options of XDELEX or XACKDEL, appends the ids to ids, and starts the reply. It returns false if the
-// reply is already complete, because the options are invalid or the stream or group was not found.
+// reply is already complete, because the arguments are invalid or the stream or group was not found.
 func (d *deletion) begin(c *Call, ids []stream.ID, args [][]byte, found bool) (all []stream.ID, ok bool) {
 	var named [][]byte
 	errText := ""
@@ -83,7 +84,7 @@ func (d *deletion) begin(c *Call, ids []stream.ID, args [][]byte, found bool) (a
 	return ids, ok
 }
 
-// discard deletes an entry if the groups allow it.
+// discard deletes an entry, unless the ACKED option is set and a group still needs the entry.
 func (d *deletion) discard(c *Call, o *openedStream, id stream.ID) stream.Outcome {
 	if d.how != stream.KeepReferences {
 		c.Spend(int(o.Groups) * module.KeyWork)

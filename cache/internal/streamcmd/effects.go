@@ -4,8 +4,8 @@ import (
 	"duva/cache/stream"
 )
 
-// The functions in this file express changes as commands that both Redis and Valkey support; see package replicacmd.
-// They do nothing unless Call.Effects is set.
+// The functions in this file translate changes into commands for Redis and Valkey replicas; see package replicacmd.
+// Commands that only Redis supports are sent only if the sink accepts them. Nothing is sent if Call.Effects is nil.
 
 func (c *Call) writeIDs(ids ...stream.ID) {
 	var room [41]byte
@@ -50,7 +50,7 @@ func (c *Call) trimAndSend(o *openedStream, t stream.Trim, how stream.References
 		c.sendForgotten(o, ids...)
 	}
 	for _, id := range ids {
-		if o.Length > 0 && o.First.Less(id) { // an earlier entry had to stay
+		if o.Length > 0 && o.First.Less(id) { // an earlier entry remains, so XTRIM would not remove this one
 			c.sendDeleted(id)
 		}
 	}

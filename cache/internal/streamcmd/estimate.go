@@ -8,8 +8,8 @@ import (
 // pendingBytes is the size of a pending entry: an id, a time and a counter.
 const pendingBytes = 32
 
-// Estimate approximates Extent by sampling entries at both ends of a stream. read is the number of elements that it
-// read.
+// Estimate approximates Extent by sampling entries at both ends of a stream. It also returns the number of elements
+// that it has read.
 func Estimate(v *types.Container, samples int) (elements, bytes, read int) {
 	st, _ := stream.Open(v, nil)
 	length := int64(st.Length)

@@ -108,7 +108,8 @@ func (c *Call) takeConsumer(o *openedGroup, name []byte, active bool) (consumer 
 // That way, a consumer that blocks after every message doesn't cause a second log entry each time.
 const seenLately = 1000
 
-// waitsUnnoticed reports whether a consumer exists, and can start blocking without being changed.
+// waitsUnnoticed reports whether a consumer exists, and was seen so recently that it can start blocking without an
+// update to its seen time.
 func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now int64) bool {
 	consumer, ok := st.Consumer(g, name)
 	return ok && now-consumer.Seen < seenLately
@@ -167,8 +168,8 @@ func XReadGroup(c *Call) {
 }
 
 // deliver replies with the entries that the consumer claims, and those that the group has not delivered yet. It returns
-// false if there are none. last means that nothing follows them in the reply, so the rest of a long reply can be
-// encoded later.
+// false if there are none. If last is true, this stream ends the reply, so the rest of a long reply can be encoded
+// later.
 func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	fresh := g.group.Last.Less(g.Last)
 	if !fresh && !o.claims {
@@ -326,7 +327,8 @@ func (c *Call) openNamedGroup(event string) (o *openedStream, g stream.Group, ok
 	return o, g, ok
 }
 
-// plausible caps the ENTRIESREAD option at the number of entries ever added to the stream.
+// plausible caps the ENTRIESREAD option at the number of entries ever added to the stream. Below feature level 4, there
+// is no cap.
 func (o *openedStream) plausible(read int64) int64 {
 	if o.Legacy {
 		return read

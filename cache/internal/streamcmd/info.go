@@ -84,7 +84,7 @@ func XInfoConsumers(c *Call) {
 	})
 }
 
-// fieldsOf returns the number of fields in a reply map. The recent ones are omitted below level 4.
+// fieldsOf returns the number of fields in a reply map: old below feature level 4, and old+recent from then on.
 func fieldsOf(st *stream.Stream, old, recent int) int {
 	if st.Legacy {
 		return old
@@ -153,7 +153,7 @@ func XInfoStream(c *Call) {
 	}
 }
 
-// exactRadixLevel is the first feature level at which radix-tree-nodes is exact even for a very long stream. Older
+// exactRadixLevel is the first feature level at which radix-tree-nodes is exact even for a very long stream. Older log
 // entries must keep the estimate, because a script may have stored it.
 const exactRadixLevel = 11
 
@@ -165,7 +165,8 @@ func (c *Call) radixNodes(st *stream.Stream) int {
 	return st.ExactRadixNodes()
 }
 
-// appendFull appends the entries and groups of a stream, with at most count entries in each list.
+// appendFull appends the entries and groups of a stream. It shows at most count entries, and at most count pending
+// entries for each group and consumer.
 func (c *Call) appendFull(st *stream.Stream, count int64) {
 	r := c.Reply
 	r.BulkString("entries")
@@ -193,8 +194,8 @@ func (c *Call) appendFull(st *stream.Stream, count int64) {
 	})
 }
 
-// appendPendingList appends the number of pending entries of a group or of one of its consumers, followed by the first
-// count of them.
+// appendPendingList appends the number of pending entries of a group or of one of its consumers, and then lists up to
+// count of those entries.
 func appendPendingList(c *Call, st *stream.Stream, g stream.Group, of stream.Consumer, count int64) {
 	r := c.Reply
 	r.BulkString("pel-count")

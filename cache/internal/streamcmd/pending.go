@@ -8,7 +8,8 @@ import (
 	"duva/resp"
 )
 
-// This file implements the commands for entries that have been delivered but not acknowledged.
+// This file implements XPENDING, XCLAIM and XAUTOCLAIM, which work on pending entries: those that have been delivered
+// but not acknowledged.
 
 const (
 	errClaimIdle     = "ERR Invalid min-idle-time argument for XCLAIM"
@@ -130,19 +131,19 @@ func appendPendingSummary(r *resp.Reply, st *stream.Stream, g stream.Group) {
 type claim struct {
 	openedGroup
 	consumer stream.Consumer
-	known    bool // consumer is set
+	known    bool // the consumer field has been set
 	name     []byte
 	idle     int64            // entries that have been idle for less than this are skipped
 	at       int64            // the new delivery time
 	count    int64            // the new delivery count, or -1 to increment it
 	justID   bool             // reply with ids only, and do not count a delivery
 	claimed  int              // entries in the reply
-	taken    []stream.Pending // entries that deliver has yet to assign to the consumer
+	taken    []stream.Pending // claimed, but not yet assigned to the consumer; see claim.deliver
 	gone     []stream.ID      // pending entries that no longer exist
 }
 
-// take claims a pending entry for the consumer, and appends it to the reply. If the entry no longer exists, it is
-// removed from the pending list instead.
+// take claims a pending entry for the consumer and appends it to the reply, unless the entry has not been idle for long
+// enough. If the entry no longer exists, it is removed from the pending list instead.
 func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	c.Spend(module.ScoreWork)
 	e, exists := l.Find(p.ID)
@@ -175,7 +176,7 @@ func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	l.changes++
 }
 
-// close stores the group. The consumer counts as seen even if it claimed nothing.
+// close stores the group. From feature level 4 on, the consumer counts as seen even if it claimed nothing.
 func (l *claim) close(c *Call) {
 	if !l.known && !l.Legacy {
 		c.takeConsumer(&l.openedGroup, l.name, false)
@@ -189,8 +190,8 @@ func (l *claim) deliver() {
 	l.taken = l.taken[:0]
 }
 
-// takeFrom claims pending entries starting at id from, until it has found count of them. It returns the id at which to
-// continue, or 0-0 if it reached the end.
+// takeFrom claims pending entries, starting at the given id. It stops once count entries have been claimed or found
+// deleted, or after examining 10*count entries. It returns the id at which to continue, or 0-0 if it reached the end.
 func (l *claim) takeFrom(c *Call, from stream.ID, count int64) (next stream.ID) {
 	defer l.deliver()
 	var few [64]stream.Pending

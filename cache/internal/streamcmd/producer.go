@@ -104,8 +104,8 @@ func XCfgSet(c *Call) {
 	c.Reply.OK()
 }
 
-// parseWindowLimit parses the value of an XCFGSET option into n, which is 0 unless the option was already given. If the
-// value is invalid, it appends an error to the reply.
+// parseWindowLimit parses the value of an XCFGSET option into *n. If the value is invalid, or a nonzero *n shows that
+// the option is repeated, it appends an error to the reply.
 func parseWindowLimit(c *Call, arg []byte, n *int64, option string, limit int64, unit string) (ok bool) {
 	if *n != 0 {
 		c.Reply.Error("ERR " + option + " specified multiple times")

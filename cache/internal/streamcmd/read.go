@@ -9,7 +9,8 @@ import (
 	"duva/resp"
 )
 
-// This file implements the commands that return entries.
+// This file implements XLEN, XRANGE, XREVRANGE and XREAD, and the parsing and encoding that other commands share with
+// them.
 
 func XLen(c *Call) {
 	if st, _, ok := c.read(0); ok {
@@ -67,7 +68,8 @@ func (q *entryRange) appendEntry(r *resp.Reply, e *stream.Entry) {
 	}
 }
 
-// append appends entries until the reply is limit bytes long, and returns how many it appended.
+// append appends entries until the range is exhausted or the reply reaches limit bytes. It returns how many it
+// appended.
 func (q *entryRange) append(r *resp.Reply, st *stream.Stream, limit int) (n int) {
 	if q.left == 0 {
 		return 0
@@ -97,8 +99,8 @@ func (q *entryRange) encode(r *resp.Reply, v *types.Container, limit int) (done 
 	return q.left == 0
 }
 
-// appendRange appends an array of entries from the stream that was read last. last means that nothing follows them in
-// the reply, so the rest of a long reply can be encoded later.
+// appendRange appends an array with the entries of st that are in q. If last is true, the array ends the reply, so the
+// rest of a long one can be encoded later. In that case, st must come from the most recent Call.read or Call.peek.
 func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
 	limit := math.MaxInt
 	if last {
@@ -274,7 +276,7 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 	return fail(module.ErrSyntax)
 }
 
-// ReadingLevel is the OptionLevel of XREADGROUP.
+// ReadingLevel is the cache.Command.OptionLevel function for XREADGROUP.
 func ReadingLevel(args [][]byte) (level int, option string) {
 	if OptionAt(args, "claim") > 0 {
 		return 4, "CLAIM"

@@ -39,7 +39,7 @@ func Entries(v *types.Container) int64 {
 	return st.Length
 }
 
-// Texts visits each entry's id and fields. Redis's digest covers nothing else.
+// Texts visits each entry's id and fields, which are the only parts of a stream that Redis's DEBUG DIGEST covers.
 func Texts(v *types.Container, visit func([]byte)) {
 	eachField(v, func(id stream.ID) {
 		visit(strconv.AppendUint(append(strconv.AppendUint(nil, id.Ms, 10), '.'), id.Seq, 10))
@@ -62,7 +62,8 @@ func Extent(v *types.Container) (elements, bytes int) {
 	return elements, bytes
 }
 
-// eachField calls entry for each entry, and then field for each of its fields.
+// eachField visits a stream's entries in order. It passes each entry's id to the first callback, and then each of its
+// fields to the second.
 func eachField(v *types.Container, entry func(stream.ID), field func(name, value []byte)) {
 	st, _ := stream.Open(v, nil)
 	var digits [2][20]byte
