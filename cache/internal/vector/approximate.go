@@ -15,9 +15,9 @@ const (
 // Every comparison with it is false.
 var skip = math.Float32frombits(math.MaxUint32)
 
-// batch holds the estimated distances for a run of consecutive pages. The search first tries the best document in each
-// group of groupDocs, starting with the most promising. That lowers the search's limit early, so it can skip the exact
-// distances of most other documents.
+// batch holds the estimated distances for a run of consecutive pages. Its documents form groups of groupDocs. The
+// search first tries the best document in each group, starting with the most promising. That lowers the search's
+// distance limit early, so it can skip the exact distances of most other documents.
 type batch struct {
 	first     int       // document number of estimates[0]
 	estimates []float32 // covers at most batchPages pages
@@ -66,8 +66,8 @@ func (s *Search) estimateBatch() (work int) {
 	return docs * s.offerWork() / 16
 }
 
-// tryCandidate computes the exact distance of the batch's next document whose estimate is within the limit. It returns
-// the work done.
+// tryCandidate advances through the batch, and computes the exact distance of at most one document whose estimate is
+// within the limit. It returns the work done.
 func (s *Search) tryCandidate() (work int) {
 	b := &s.batch
 	if last := len(b.best) - 1; last >= 0 && b.best[last].Distance <= s.limit {
@@ -83,7 +83,9 @@ func (s *Search) tryCandidate() (work int) {
 	at := b.next
 	within := b.estimates[at] <= s.limit
 	b.estimates[at] = skip
-	from := at &^ (lanes - 1) // aligning down is safe: earlier estimates are skip or beyond the limit
+	// firstWithin needs a length that is a multiple of lanes. Starting earlier is safe, because the earlier estimates
+	// are NaN or beyond the limit.
+	from := at &^ (lanes - 1)
 	b.next = from + kernel.firstWithin(b.estimates[from:], s.limit)
 	if within {
 		s.offerBefore(uint32(b.first+at), uint32(b.first+b.next))
@@ -91,7 +93,7 @@ func (s *Search) tryCandidate() (work int) {
 	return b.next - from + s.offerWork()
 }
 
-// offerBefore considers doc as a match using its exact distance, while prefetching the vector of next.
+// offerBefore considers doc as a match using its exact distance. next is the document whose vector to prefetch.
 func (s *Search) offerBefore(doc, next uint32) {
 	v, coming := s.store.vector(doc), s.store.vector(next)
 	if v == nil {

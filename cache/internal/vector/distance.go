@@ -3,7 +3,7 @@ package vector
 import "math"
 
 // distance returns the distance between two vectors that have been through prepare. It may be infinite, but is never
-// NaN. It also prefetches the vector that starts at next.
+// NaN. next points to a vector that it may prefetch.
 func (m Metric) distance(a, b []float32, next *float32) float32 {
 	if m == L2 {
 		return squaredDistanceBefore(a, b, next)

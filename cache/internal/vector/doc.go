@@ -15,10 +15,11 @@
 //
 // # Approximate search
 //
-// An approximate store also keeps a sketch of each vector, with one bit for each component. The sketches of a vector
-// and of the query give an estimate of their distance, and the size of its error. A search computes the exact distance
-// only if the estimate, minus a margin for that error, could be among the results. It may therefore miss a vector, but
-// each distance that it reports is exact. Where the sketches cannot tell vectors apart, the search takes longer.
+// An approximate store with at least 64 dimensions also keeps a sketch of each vector, with one bit for each component.
+// The sketches of a vector and of the query give an estimate of their distance, and the size of its error. A search
+// computes the exact distance only if the estimate, minus a margin for that error, could be among the results. It may
+// therefore miss a vector, but each distance that it reports is exact. Where the sketches cannot tell vectors apart,
+// the search takes longer.
 //
 // # Design
 //

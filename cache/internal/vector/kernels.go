@@ -33,7 +33,7 @@ type kernels struct {
 
 const (
 	lanes        = 8
-	countedWords = 31 // a one-byte counter can sum the bit counts of this many bytes
+	countedWords = 31 // the AVX2 countDifferent adds up to 8 per word to one-byte counters
 )
 
 var portable = kernels{products, squares, signs, countDifferent, bound, smallest, firstWithin}

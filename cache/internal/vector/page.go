@@ -9,8 +9,8 @@ const pageDocs = 256
 // of different shards would be interleaved in memory, and a scan would take three times as long.
 type blockShape struct{ dim, vectors int }
 
-// shapeOf returns a shape with blocks of about 24 KiB. Common dimensions fill that size exactly, and the allocator does
-// not round it up.
+// shapeOf returns a shape with as many vectors per block as fit in 24 KiB, but at least one and at most a quarter of a
+// page. Common dimensions fill 24 KiB exactly, and the allocator does not round that size up.
 func shapeOf(dim int) blockShape { return blockShape{dim, min(max(24<<10/(4*dim), 1), pageDocs/4)} }
 
 // page stores its vectors densely in slots 0 to count-1. A document's index within the page ranges from 0 to

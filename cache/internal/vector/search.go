@@ -48,7 +48,7 @@ type Search struct {
 	matches []Match // at most K; becomes a max-heap by distance once there are K
 	limit   float32 // no match is farther than this
 
-	estimator *estimator // nil until an approximate search takes its first step
+	estimator *estimator // nil before the first step, and if the search is exact
 	batch     batch
 }
 
@@ -93,8 +93,8 @@ func (s *Search) consider(m Match) {
 	s.limit = s.matches[0].Distance
 }
 
-// Step continues the search for about as long as it takes to compare work vector components, and reports whether the
-// search is complete. It visits at least one page of 256 documents.
+// Step continues the search, and reports whether it is complete. work is the approximate budget for this step, in
+// vector components compared. Step always makes some progress, even if that exceeds the budget.
 func (s *Search) Step(work int) bool {
 	// For a small store, setting up the estimator would cost more than it saves.
 	if s.estimator == nil && s.next == 0 && s.store.sketcher != nil && s.store.count > pageDocs {

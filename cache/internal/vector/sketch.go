@@ -165,7 +165,7 @@ type estimator struct {
 
 	// The following fields describe the current page.
 	base      float32          // the second term of the distance
-	weight    float32          // the factor of |r| in the third term
+	weight    float32          // |s|, doubled for L2: the query's factor in the third term
 	different [pageDocs]uint32 // number of differing signs per document
 	next      *page            // the following page, for prefetching
 
@@ -216,8 +216,8 @@ func (e *estimator) fetch(pages []*page) {
 	}
 }
 
-// estimate writes an optimistic distance for each document of a page: skip if it has no vector, and minus infinity if a
-// length has overflowed. next is the page that follows.
+// estimate writes an optimistic distance for each document of a page. It is NaN (see skip) if the document has no
+// vector, and minus infinity if a length has overflowed. next is the page to prefetch.
 //
 // This is the hot loop of an approximate search. It reads one bit for each component, and 8 bytes for each document.
 func (e *estimator) estimate(distances *[pageDocs]float32, p, next *page) {
