@@ -13,6 +13,8 @@
 // patterns), each against some node, using pipelines, transactions or scripts. One habit takes its commands from
 // package commandgen, and covers all commands in package cache except those that change whole databases.
 //
+// There are four kinds of day, each with its own rule:
+//
 //	kind     the habits need             rule
 //	roomy    half of the free memory     no key is evicted
 //	full     a sixteenth of maxmemory    about as many bytes are evicted as are written
