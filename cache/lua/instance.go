@@ -76,7 +76,7 @@ func (in *Instance) protect() {
 			if t.meta != nil {
 				add(tableValue(t.meta))
 			}
-		default: // coroutines and gmatch iterators have hidden state
+		default: // coroutines and gmatch iterators have hidden state; built-ins, with ids up to firstID, don't
 			in.spoiled = in.spoiled || idOf(v) > firstID
 		}
 	}
@@ -124,8 +124,8 @@ func (in *Instance) undo() {
 	in.tables = in.tables[:0]
 }
 
-// addTo adds the values that the Instance keeps alive to a walk. The walk leaves its marks on them, so the Instance
-// cannot be reused.
+// addTo adds the Instance's variables and changed tables to a walk of the live values (see live.go). The walk leaves
+// its marks on them, so the Instance cannot be reused.
 func (in *Instance) addTo(w *walk) {
 	in.spoiled = true
 	for _, saved := range in.boxes {

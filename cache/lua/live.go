@@ -12,7 +12,8 @@ package lua
 // Values share memory during the first 1/sharedPart of the budget.
 const sharedPart = 16
 
-// The work charged for garbage collection. Until the first walk, the memory budget covers it.
+// The work charged for garbage collection. None is charged before the first walk, because until then the memory budget
+// itself limits that work.
 const (
 	objectWork   = Step / 2 // per object created or visited
 	bytesPerWork = 4        // bytes of a new object per unit of work
@@ -22,11 +23,11 @@ const (
 type ledger struct {
 	live  bool  // Limits.Live
 	limit int64 // the budget, minus the bytes that are never refunded
-	floor int64 // when fewer bytes are left, charge calls settle
+	floor int64 // State.charge takes its slow path when fewer bytes than this are left
 	walks mark
 
-	budget, room int64 // Limits.Bytes and the current Limits.Room
-	whole        int64 // the lower of budget and room
+	budget, room int64 // Limits.Bytes, and the current Limits.Room (the server's free memory)
+	whole        int64 // the effective budget: budget, or room if that is set and lower
 	counted      int64 // the bytes in use after the last walk
 
 	// A native function may hold values that no walk can find, so everything that it has allocated counts as live.
@@ -38,8 +39,8 @@ type ledger struct {
 // overflow.
 type mark uint16
 
-// unseen marks a new string. Strings with mark 0 are constants, which are shared between states, so no walk modifies
-// them.
+// unseen marks a new string. A walk skips strings with mark 0, such as constants, which are shared between states and
+// must not be modified.
 const unseen mark = 1
 
 // charge counts bytes that the script has allocated.
@@ -106,7 +107,7 @@ func (s *State) raise(err error) {
 	}
 }
 
-// setRoom sets the room, and reports whether that changed the budget.
+// setRoom sets the room, and reports whether that changed the effective budget.
 func (s *State) setRoom(room int64) bool {
 	more := s.budget - s.whole
 	if s.room = room; room != 0 {
@@ -124,9 +125,11 @@ func (s *State) setRoom(room int64) bool {
 	return true
 }
 
-// expect aborts the script unless there is room for this many bytes on top of its values. It is needed because the
-// budget is only charged for how much a table grows, and only afterwards, while the table's new and old memory exist at
-// the same time.
+// expect precedes a large allocation. If Limits.Room is set, it aborts the script unless the room can hold this many
+// bytes on top of the script's values. Sizes up to keptBuffer are not checked.
+//
+// Charging alone would miss this peak. A growing table is only charged for the difference, and only afterwards,
+// although its old and new memory exist at the same time.
 func (s *State) expect(bytes int) {
 	if bytes > keptBuffer {
 		s.expectMany(bytes)
@@ -141,8 +144,8 @@ func (s *State) expectMany(bytes int) {
 	}
 }
 
-// Held returns the size of the running script's values, including up to tolerance bytes of garbage. It may panic like
-// Spend.
+// Held returns the bytes charged to the running script, which may include garbage. If the script has allocated more
+// than tolerance bytes since the last walk, Held may first walk its values again. It may panic like Spend.
 func (s *State) Held(tolerance int64) int64 {
 	if s.live && s.whole-s.bytes-s.counted > tolerance && s.memory.separate() {
 		s.recount(0)
@@ -182,7 +185,8 @@ func (s *State) recount(held int64) {
 	}
 	s.beforeNative = s.limit - int64(w.bytes)
 	s.bytes, s.floor = s.beforeNative-held, s.limit
-	if s.bytes < s.limit/sharedPart { // the script would spend most of its time on walks
+	// With so little left, the script would spend most of its time on walks, so treat its budget as exceeded.
+	if s.bytes < s.limit/sharedPart {
 		s.bytes = -1
 		return
 	}
@@ -197,7 +201,7 @@ type walk struct {
 	bytes, work int
 }
 
-// first marks an object, and reports whether this is the walk's first visit to it.
+// firstVisit marks an object, and reports whether this is the walk's first visit to it.
 func (w *walk) first(m *mark) bool {
 	if *m == w.mark {
 		return false
@@ -207,7 +211,7 @@ func (w *walk) first(m *mark) bool {
 	return true
 }
 
-// add adds a value to the walk. It skips objects that outlive the run.
+// add adds a value to the walk. It skips shared objects, such as constants and built-in functions.
 func (w *walk) add(v Value) {
 	isNew := false
 	switch v.n {
@@ -293,8 +297,8 @@ func (w *walk) enter(v Value) {
 	}
 }
 
-// enterThread is enter for a thread. It ignores capacity that may be left over from an earlier run, because different
-// replicas have run different scripts.
+// enterThread counts a thread's size and adds its contents. It ignores capacity that may be left over from an earlier
+// run, because different replicas have run different scripts.
 func (w *walk) enterThread(t *Thread) {
 	w.bytes += threadSize + (slack+2*t.used+len(t.yielded))*valueSize
 	if t != &t.state.main {

@@ -52,7 +52,7 @@ const (
 
 var anything = Operand{{{From: FromAnywhere}}}
 
-// or returns the union of both operands' forms.
+// union returns the forms that either operand can have.
 func (o Operand) or(other Operand) Operand {
 	o = slices.Clip(o)
 	for _, form := range other {
@@ -66,7 +66,7 @@ func (o Operand) or(other Operand) Operand {
 	return o
 }
 
-// then returns the forms of a concatenation.
+// concat returns the forms of a concatenation.
 func (o Operand) then(right Operand) (joined Operand) {
 	for _, a := range o {
 		for _, b := range right {
@@ -220,7 +220,7 @@ func (w *outliner) solve(f *flow) (o Operand) {
 	if f.solved {
 		return f.operand
 	}
-	f.solved, f.operand = true, anything // for values that depend on the variable itself
+	f.solved, f.operand = true, anything // ends the recursion if the variable depends on itself
 	if f.parameterOf != nil {
 		o = w.parameter(f.parameterOf, f.position, false)
 	}
@@ -255,7 +255,9 @@ func (w *outliner) element(table expression, at int) Operand {
 	if w.fuel -= len(f.stored); f.use == leaks || w.opaque || w.fuel <= 0 {
 		return anything
 	}
-	stays := f.use == inspects || f.use == appends && f.constructor.hasLiteral(at) // appending only replaces nil
+	// stays is true if the element cannot have been moved or replaced. Appending only replaces nil, so it never affects
+	// a string constant.
+	stays := f.use == inspects || f.use == appends && f.constructor.hasLiteral(at)
 	if !stays {
 		at = 0
 	}

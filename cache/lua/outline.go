@@ -6,13 +6,13 @@ import (
 )
 
 // Outline is what static analysis of a program's syntax tree reveals about all of its runs. It is conservative: it may
-// list something that no run does, but it never leaves anything out.
+// list something that no run does, and it shows where its lists may be incomplete.
 type Outline struct {
 	Calls    []Call // see [Calls]
 	Complete bool   // see [Calls]
 
-	// Sites are the places that run a command through redis.call or redis.pcall. If the program passes one of those
-	// functions around as a value, there is also a site about which nothing is known.
+	// Sites are the places that run a command through redis.call or redis.pcall. If the program may run commands in
+	// another way, such as by passing one of those functions around, there is also a site about which nothing is known.
 	Sites []Site
 
 	Loops  bool // the program contains a loop or a function
@@ -60,8 +60,8 @@ func (w *outliner) returns(site *Site) bool {
 	return site.in == nil || routine != nil && routine.registered && routine.use == inspects && routine.callers == nil
 }
 
-// maxJoins is the maximum number of concatenations in a linear program. It is limited because each one may double a
-// string's length.
+// maxJoins is the maximum number of concatenations and string.format calls in a linear program. It is limited because
+// each one may double a string's length.
 const maxJoins = 12
 
 // outliner walks a syntax tree once, and records how each variable is used. Operands are derived from that afterwards.
@@ -72,28 +72,28 @@ type outliner struct {
 	keys, argv flow
 	function   *functionNode // the function being walked, or nil at the top level
 
-	// results holds the calls whose first result only goes into a return statement, in which case the flow is nil, or
-	// into a variable that is never reassigned.
+	// results maps a call to the flow of the never-reassigned variable that receives its result, or to nil if the
+	// result is returned directly. Other calls are absent.
 	results map[*call]*flow
 
 	sites   []Site
 	opaque  bool // the program may also run commands that are not in sites
 	loops   bool
-	repeats bool // it contains a loop, or calls a function that may be slow
+	repeats bool // the program has a loop, or calls a function that may be slow
 	joins   int
 
-	metatables bool // it may overload operators
-	mutates    bool // it may store into a table that it didn't build itself
+	metatables bool // the program may overload operators
+	mutates    bool // the program may store into a table that it didn't build itself
 
 	fuel, depth int // see enter
 }
 
 // flow collects all uses of a variable, regardless of their order.
 type flow struct {
-	alias  string       // if set, the variable is a constant alias for this result of outliner.name
+	alias  string       // the global or library field that the variable always holds, or ""; see outliner.name
 	values []expression // the expressions assigned to the variable
 	stored []expression // the expressions stored into its table
-	use    use          // its most intrusive use
+	use    use          // the variable's most intrusive use
 	list   Provenance   // only for KEYS and ARGV
 	read   bool         // it is read, other than by a plain "return x" in its own function
 
@@ -152,8 +152,8 @@ func (w *outliner) holder(e expression) *flow {
 }
 
 // name returns the global variable or library field that e refers to, such as "unpack" or "redis.call", or else "".
-// Programs cannot change either. The redis table is always returned as "redis", whichever of its names the program
-// uses.
+// Programs cannot reassign globals or library fields, so the name is reliable. The redis table is always returned as
+// "redis", whichever of its names the program uses.
 func (w *outliner) name(e expression) string {
 	switch e := e.(type) {
 	case *global:
@@ -451,7 +451,8 @@ func (w *outliner) call(c *call, dropped bool) {
 	}
 }
 
-// isLinear reports whether a function takes no longer than copying its arguments, and calls no other function.
+// isLinear reports whether the named function is known to take no longer than copying its arguments. For redis.call and
+// redis.pcall, the command's own time doesn't count.
 func isLinear(name string) bool {
 	switch name {
 	case "tonumber", "tostring", "type", "unpack", "select", "assert", "error", "next", "table.getn", "table.insert",

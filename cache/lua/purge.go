@@ -34,7 +34,8 @@ const (
 	keysRole         // the keys in that reply, or in the reply to KEYS
 )
 
-// purgeProof visits a script's statements in order. Each method reports whether its argument is allowed in a purge.
+// purgeProof visits a script's statements in order. The methods that check a statement report whether it is allowed in
+// a purge.
 type purgeProof struct {
 	roles   map[*variable]role
 	scanned bool
@@ -70,7 +71,9 @@ func (p *purgeProof) declaration(s *localStatement) bool {
 			return false
 		case p.givesKeys(value):
 			p.roles[v] = keysRole
-		case isConstant, !p.scanned && p.isFixed(value): // a later error would interrupt the deletions
+		// Evaluating an expression can fail, which must not interrupt the deletions. So once the scan has begun, only
+		// constants count as fixed.
+		case isConstant, !p.scanned && p.isFixed(value):
 			p.roles[v] = fixedRole
 		default:
 			return false
@@ -95,7 +98,8 @@ func (p *purgeProof) scanLoop(s *repeatLoop) bool {
 		return false
 	}
 	p.roles[cursor], p.roles[page], p.scanned = noRole, pageRole, true
-	defer delete(p.roles, page) // the last page differs between parts of the keyspace
+	// The last reply differs between parts of the keyspace, so the script must not use it after the loop.
+	defer delete(p.roles, page)
 	continues := func(s statement) bool {
 		target, value := soleAssignment(s)
 		if number := argumentsOf(value, "tonumber"); len(number) == 1 {
