@@ -35,17 +35,19 @@ type scout struct {
 	ended  bool
 
 	pattern   []byte // pattern of the first scan, or nil if there was none
-	scattered bool   // the scan patterns don't share a hash tag
+	scattered bool   // a scan pattern has no hash tag, or a different one than the first
 	resumes   bool   // a scan started from a nonzero cursor
 	publishes bool
 }
 
-// Plan describes how to route a call without KEYS in a sharded cluster. If it is empty, the call cannot use keys.
+// Plan describes how to route a call without KEYS in a sharded cluster. It is empty if the scout found no way to do so.
 type Plan struct {
 	Anchor  []byte // the first key used, unless the script scans before that
 	Pattern []byte // a scan pattern that can serve as the anchor, because all scans use its hash tag
-	Sweep   *Sweep // set if the script may write, but does nothing unless its scans find keys
-	Scans   bool   // the script begins with a scan, so it can become a SingleSweep
+	Sweep   *Sweep // set only if the script may write, but does nothing unless its scans find keys
+	// Scans is set if the script scans before it uses a key, and all of those scans start at cursor 0. It can then
+	// become a SingleSweep.
+	Scans bool
 
 	publishes bool
 }

@@ -9,19 +9,20 @@ import (
 	"duva/resp"
 )
 
-// This file answers INFO and LASTSAVE from data that was collected before the script started; see Needs and Conditions.
+// This file implements INFO and LASTSAVE for scripts. They normally answer from data that was collected before the
+// script started; see Needs and Conditions.
 
 // lastSaveSection is the INFO section that contains the reply to LASTSAVE.
 const lastSaveSection = "persistence"
 
-// describesRole reports whether an INFO section describes the node's role. A script that writes always sees itself as
-// running on a master, whichever node received it.
+// describesRole reports whether an INFO section describes the node's role. A script that runs from the log always sees
+// itself as running on a master, whichever node received it.
 func describesRole(section string) bool { return section == "replication" || section == "cluster" }
 
 // InfoSections is an encoded snapshot of some INFO sections.
 type InfoSections string
 
-// With returns s with a section added. usual is true if INFO includes the section by default.
+// With returns s with a section added. byDefault is true if INFO includes the section by default.
 func (s InfoSections) With(name, text string, usual bool) InfoSections {
 	return InfoSections(resp.AppendCommandString([]byte(s), name, text, strconv.FormatBool(usual)))
 }
@@ -107,5 +108,6 @@ func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 // listenersLevel is the first feature level at which a script's Conditions cover all of its Needs.
 const listenersLevel = 7
 
-// hasPrefetchedState reports whether the script is logged, and its Conditions contain all the server state it uses.
+// hasPrefetchedState reports whether the script runs from a log entry whose Conditions contain all the server state
+// that the script uses.
 func (e *Engine) hasPrefetchedState() bool { return e.logged && !e.call.Below(listenersLevel) }
