@@ -8,8 +8,8 @@ import (
 )
 
 // Rate limiters use TIME as a request ID, so it must increase from one script to the next. A logged script gets its
-// time from the log entry, as cache.Call.Tick. Other scripts read the clock when they first call TIME, and set that
-// field.
+// time from the log entry, in cache.Call.Tick. Other scripts read the clock when they first call TIME, and store the
+// result in Tick.
 
 // timeNow implements TIME. The time is frozen for the duration of a script.
 func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
@@ -40,8 +40,8 @@ func (e *Engine) chooseTime() int64 {
 	if e.store.Micros != nil {
 		now = max(now, e.store.Micros())
 	}
-	// If the call's millisecond has passed, the batch needs a new timestamp. Scripts on all shards then compete for
-	// that millisecond's last microsecond, so treat this one as using all shards.
+	// If the call's millisecond has already passed, the next call in the batch needs a new timestamp. Late scripts on
+	// all shards get the same last microsecond of that millisecond, so compare this one with all shards.
 	if now > began+999 {
 		c.Slow, keys = true, nil
 	}
@@ -56,8 +56,9 @@ func (e *Engine) chooseTime() int64 {
 // back too.
 const maxAhead = 2_000_000
 
-// shownTimes holds the last TIME returned to a script, per group of shards. With a single counter, many CPUs together
-// could advance it faster than the clock. A script without keys is treated as using all shards.
+// shownTimes holds the last TIME returned to a script, per group of shards. Each script gets at least one microsecond
+// more than the previous one, so with a single counter, many CPUs together could push TIME ahead of the clock. A script
+// without keys is treated as using all shards.
 type shownTimes struct {
 	all    timeCell
 	shards [timeGroups]timeCell
