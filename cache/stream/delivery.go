@@ -76,7 +76,8 @@ func (s *Stream) unorder(g Group, p Pending) {
 	}
 }
 
-// order adds entries that were delivered at the same time to the claim order. ids must be ascending.
+// order adds entries that were delivered at the same time to the claim order, if the group is Ordered. ids must be
+// ascending.
 func (s *Stream) order(g Group, time int64, ids []ID) {
 	at := func(i int) (uint64, []byte) {
 		k := &s.memory.key
@@ -158,7 +159,7 @@ const (
 	maxOrderedGroup = 1<<(kindAt-timeBits) - 1
 )
 
-// keyTime clamps a time to the range that delivery keys can hold. Only an RDB file can contain a time outside it.
+// keyTime clamps a time to the range that delivery keys can hold. An RDB file may contain a time outside that range.
 func keyTime(time int64) uint64 { return uint64(min(max(time, 0), 1<<timeBits-1)) }
 
 // deliveryKey returns a pending entry's key in the index by delivery time. The key's name ends with the id.

@@ -28,7 +28,7 @@ func (l NodeLimit) entries() int64 {
 }
 
 // TrimLimit returns the default Limit for a Trim of whole nodes. As in Redis, it is 100 nodes' worth of entries, up to
-// a million.
+// a million, or DefaultLimit if the node size is unlimited.
 func (l NodeLimit) TrimLimit() int64 {
 	if l <= 0 {
 		return DefaultLimit

@@ -232,8 +232,8 @@ func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, limit int
 	return n
 }
 
-// sweptNames is the maximum number of names that one Sweep forgets. It is more than one entry can add, so expired names
-// don't pile up.
+// sweptNames is the maximum number of names that one Sweep forgets. XADD calls Sweep and adds at most one name, so
+// expired names don't pile up.
 const sweptNames = 8
 
 // Sweep frees a few expired names, which eventually also frees the producers that have stopped sending.

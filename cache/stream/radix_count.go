@@ -10,13 +10,13 @@ import (
 //
 // The count excludes a few stream nodes at each end, so XADD and XTRIM only have to update it once per batch of nodes.
 type radixCount struct {
-	nodes       int // radix tree nodes, excluding both ends
+	nodes       int // nodes in the radix tree of the stream nodes that are not excluded
 	front, back int // stream nodes excluded at each end; each count fits in a byte
 }
 
 const radixBatch = 64
 
-// ranks is an inclusive range of nodes.
+// ranks is an inclusive range of stream nodes, which are numbered from 1.
 type ranks struct{ first, last int }
 
 // ExactRadixNodes is like RadixNodes, but exact for a stream of any length. It only visits a few batches of nodes.
@@ -42,7 +42,8 @@ func (s *Stream) countAddedNode() {
 
 // removeNode removes the node at rank.
 func (s *Stream) removeNode(rank int) {
-	if rank <= radixBatch { // a queue will soon remove the following nodes too
+	// A stream that is used as a queue will soon remove the following nodes too, so exclude a whole batch.
+	if rank <= radixBatch {
 		s.leaveOutFirst(rank)
 	}
 	switch counted := s.counted(); {
@@ -75,8 +76,9 @@ func (s *Stream) leaveOutFirst(n int) {
 	}
 }
 
-// radixNodesOf returns how many nodes part contributes to the radix tree of whole. part only affects the paths to its
-// two neighbors, so a small tree with just the branches along those paths gives the same difference.
+// radixNodesOf returns how many tree nodes the stream nodes in part add to the radix tree of those in whole. They only
+// affect the paths to the ids just before and after them. So it is enough to build a small tree from the branches along
+// those two paths, and to count its nodes with and without part.
 func (s *Stream) radixNodesOf(part, whole ranks) int {
 	n := part.last + 1 - part.first
 	if n == 0 {
@@ -98,7 +100,8 @@ func (s *Stream) radixNodesOf(part, whole ranks) int {
 	return with - radixNodes(slices.Delete(ids, before, before+n), 0)
 }
 
-// appendBranches appends the id at rank, plus one id for each branch that leaves its path in the direction of step.
+// appendBranches appends the id at rank, plus one id for each subtree that branches off the tree's path to that id. It
+// looks at lower ids if step is -1, and at higher ids if step is 1.
 func (s *Stream) appendBranches(ids [][idBytes]byte, rank, step int, whole ranks) [][idBytes]byte {
 	var path ID
 	for start := rank; whole.first <= rank && rank <= whole.last; {

@@ -75,7 +75,7 @@ func (s *Stream) Discard(id ID, how References) Outcome {
 
 // TrimWith is like Trim, but treats the groups' references as specified by how. An entry that must be kept doesn't
 // protect the entries after it, and it counts toward Trim.Length. As in Redis, Trim.Nodes restricts the trim to whole
-// nodes only if how is KeepReferences. lookups is the number of times that an entry was looked up in a group.
+// nodes only if how is KeepReferences. lookups estimates the work spent on checking entries against the groups.
 func (s *Stream) TrimWith(t Trim, how References) (removed int64, lookups int) {
 	return s.TrimEach(t, how, func([]ID) {})
 }
@@ -110,7 +110,8 @@ func (s *Stream) TrimEach(t Trim, how References, visit func([]ID)) (removed int
 		s.memory.positions, s.memory.ids = gone, ids
 		removed += int64(len(gone))
 		visit(ids)
-		// Only the first node may be empty: see Add.
+		// Remove a node that has no entries left. Like Trim, keep the first node if the trim doesn't cover all of it.
+		// Add handles such an empty node.
 		if int64(len(gone)) == n.live && (entire || rank > 1) {
 			s.removeNode(rank)
 		} else if rank++; len(gone) > 0 {
