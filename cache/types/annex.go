@@ -18,7 +18,8 @@ type Annexes interface {
 	Take(to, from Memory, block uint32) uint32
 }
 
-// UseAnnexes enables annexes. A container gets one when its size is between three quarters of bytes and bytes.
+// UseAnnexes enables annexes. A container is measured whenever its estimated size reaches bytes, and gets an annex if
+// its real size is at least three quarters of that.
 func (s *Store) UseAnnexes(a Annexes, bytes int) { s.annexes, s.annexFrom = a, uint32(bytes) }
 
 // DropAnnex forgets an annex that has no blocks left.
@@ -34,8 +35,8 @@ func (s *Store) addAnnex(annex Memory) uint32 {
 	return uint32(i)
 }
 
-// A large container's value ends with its place: inAnnex plus the annex's number if it has an annex, and otherwise its
-// weight.
+// A large container's value ends with a 32-bit word called its place: inAnnex plus the annex's number if it has an
+// annex, and otherwise its weight (see gain).
 const inAnnex = 1 << 31
 
 func (t *Container) appendPlace(value []byte) []byte {
@@ -60,7 +61,8 @@ func annexOf(value []byte) uint32 {
 
 func (t *Container) memory() Memory { return t.s.memories[t.annex] }
 
-// gain adds to the weight, which is an upper estimate of the container's size. Only weigh lowers it.
+// gain adds to the weight, which is an upper estimate of the size of a container without an annex. Removing elements
+// doesn't lower the weight.
 func (t *Container) gain(bytes int) {
 	t.weight = uint32(min(int64(t.weight)+int64(bytes), inAnnex-1))
 	t.changes.Raw = true
@@ -95,8 +97,8 @@ func (t *Container) Settle() []byte {
 
 // MoveTo moves a large container to another store, which must use the same hash functions and annex settings. It
 // returns the annex that was handed over to that store, or nil if it copied the blocks. It has to copy if the container
-// has no annex, has views (read-only snapshots), or has drafts (unpublished changes). Only the caller knows about
-// drafts, so it passes that in.
+// has no annex, has views (read-only snapshots), has drafts (unpublished changes), or has old blocks that still count
+// toward [Store.Held]. Only the caller knows about drafts, so it passes that in.
 func (t *Container) MoveTo(to *Store, drafts bool) (annex Memory) {
 	from, old := t.s, t.annex
 	switch {

@@ -6,12 +6,13 @@ import (
 )
 
 // A bare set is a small set whose leaf doesn't store keys (the members' hashes). It has the same order as any other
-// set, so a search hashes each member that it compares. In the value, the leaf is followed by one byte,
+// set, so a search hashes each member that it compares. In the value, the leaf is followed by one byte that holds
 // Container.outgrown.
 //
-// Scripts in old log entries can observe how much memory the set would use as a tree with keys, and that depends on the
-// order of the changes. So without [Set.AllowBare], a set only stays bare while [Set.AddByHash] receives the members in
-// order, as it does from a snapshot. [Set.AddKeys] can then build exactly that tree.
+// Scripts in old log entries can observe a set's memory usage, and must see the size that it would have with keys. That
+// size depends on the order of the changes. So without [Set.AllowBare], a set only stays bare while [Set.AddByHash]
+// receives the members in hash order, as it does from a snapshot. [Set.AddKeys] can then rebuild exactly the tree that
+// the set would have had.
 const (
 	minBare    = 8   // members; with fewer, the keys take little memory
 	maxBare    = 128 // members; a larger set gets keys

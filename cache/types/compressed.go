@@ -4,7 +4,8 @@ package types
 // a read-only decoded copy. The leaf keeps its number, so the container's views (read-only snapshots) and drafts
 // (unpublished changes) are unaffected.
 type Compressor interface {
-	// Measure returns a block's sizes without decoding it. It returns zeros for an uncompressed (raw) block.
+	// Measure returns a compressed block's sizes without decoding it: the bytes in use, the size of the block before
+	// compression, and its size now. It returns zeros for an uncompressed (raw) block.
 	Measure(m Memory, block uint32) (used, raw, stored int)
 
 	// Expand decompresses a block in place, and reports whether it was compressed.
@@ -19,8 +20,8 @@ type Compressor interface {
 type partialCompressor interface {
 	Compressor
 
-	// Prefix decodes the start of a compressed leaf. It calls need with the bytes decoded so far, and stops once it has
-	// as many as need returns. The result is valid until the next call. The caller may modify it, unless it is the
+	// Prefix decodes the start of a compressed leaf. It calls need with the bytes decoded so far, and need returns how
+	// many are required in total. The result is valid until the next call. The caller may modify it, unless it is the
 	// whole leaf.
 	Prefix(m Memory, block uint32, need func(prefix []byte) int) []byte
 
@@ -154,15 +155,15 @@ func (t *Container) splitAtEdge(p *path, k uint64) {
 
 // Changes describes which leaves may be worth compressing after a container has changed.
 type Changes struct {
-	From, To uint32 // the range of ranks that changed in a list, not counting removals at either end
-	Raw      bool   // a leaf was added, got a large element, or was decompressed
+	From, To uint32 // the range of ranks that changed in a list; a removal at either end doesn't start a range
+	Raw      bool   // the container may have new uncompressed leaves
 	Expanded bool
 }
 
 // Changes returns the changes since the container was opened.
 func (t *Container) Changes() Changes { return t.changes }
 
-// note adds a rank to the range. An insertion shifts the elements after it, so the range always grows.
+// note adds a rank to the range. To always increases, because an insertion shifts the elements after it.
 func (c *Changes) note(rank int) {
 	if c.To == 0 {
 		c.From = uint32(rank)

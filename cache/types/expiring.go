@@ -81,7 +81,7 @@ func (t *Container) appendSummary(value []byte) []byte {
 }
 
 // resum updates the summary after a field has changed or, if it can't, leaves Value to recompute it. old and deadline
-// are the field's deadlines before and after the change. Either may be absent.
+// are the field's deadlines before and after the change: 0 if it has none, or the constant absent if it doesn't exist.
 func (h *ExpiringHash) resum(old, deadline int64) {
 	if !h.summed {
 		return
@@ -178,8 +178,8 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 	return old, added
 }
 
-// Append is like Set, for a field without a deadline. If many fields arrive in order, it is faster and doesn't resize
-// any blocks. The Fields method must be called after the last Append.
+// Append is like Set, for a field without a deadline. If many fields arrive in hash order, it is faster and doesn't
+// resize any blocks. It buffers the fields, so call Fields after the last Append to flush them.
 func (h *ExpiringHash) Append(field, value []byte) {
 	e := append(appendDeadline(h.s.pairEntry(field, nil), 0), value...)
 	if h.s.scratch = e; h.summed || !h.append(uint64(h.s.hash(field)), field, e) {
@@ -238,8 +238,8 @@ func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
 	}
 }
 
-// findIndexed finds a field's index entry. The entry is normally named by short, the lower 2 bytes of the hash. If
-// another entry has the same key, the name may be followed by the field.
+// findIndexed finds a field's index entry. The entry's name is normally just the argument short, which holds the lower
+// 2 bytes of the hash. After a collision with another entry, the field is appended to that name.
 func (h *ExpiringHash) findIndexed(p *path, k uint64, short, field []byte) {
 	if h.find(p, k, short) {
 		if b, next := h.at(p[0].block), p[0].i+1; next < count(b) && key(b, h.width, next) != k {

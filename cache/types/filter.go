@@ -5,9 +5,10 @@ package types
 //
 //   - The first is the leaf's key in its parent, since lists don't need keys. Zero lets every entry pass. The key
 //     survives decompression, so dropFilter must be called for each new entry.
-//   - The second fills the rest of the leaf's cell after the compressed bytes, and is freed with that cell.
+//   - The second fills the rest of the leaf's cell (its allocation) after the compressed bytes, and is freed with the
+//     cell.
 //
-// The first filter alone has a false positive rate of 1% for leaves with three jobs, and 32% for leaves with 27 UUIDs.
+// The first filter alone has a false positive rate of 1% for leaves with 3 entries, and 32% for leaves with 27.
 // Snapshots include neither filter.
 
 // probe holds two bit positions for each filter, as fractions of the filter's size.

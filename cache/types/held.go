@@ -29,7 +29,7 @@ func (h *history) held() (bytes int) {
 	return bytes
 }
 
-// save records that block old holds the view's version of block.
+// save records that the view's version of the given block is now stored in the block numbered old.
 func (v *view) save(s *Store, block, old uint32) {
 	bytes := s.sizeOf(v.annex, old)
 	v.saved[block] = old
