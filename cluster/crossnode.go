@@ -136,7 +136,7 @@ func (m *Member) tellMemory(report []byte) {
 }
 
 // hearMemory passes a member's memory report to node.Node.HearMemory. Reports from non-members are dropped, so that a
-// removed node cannot limit a shard.
+// removed node cannot limit a shard. A nil report means that the link to the node is down, and is always passed on.
 func (m *Member) hearMemory(from raft.NodeID, report []byte) {
 	if report != nil && m.view.Load().Topology.Member(from) == nil {
 		return

@@ -12,7 +12,7 @@ import (
 
 // databasesFile caches the cluster's number of databases, along with the cluster ID. A node needs this number before it
 // reads its log, but the agreed value is part of the topology, which is stored in that log. The cached number overrides
-// the databases setting, just as the stored number of shards overrides that setting.
+// the databases setting, just as the stored number of shards overrides the configured one.
 const databasesFile = datadir.Databases
 
 // keptDatabases tracks the state of databasesFile.
@@ -29,7 +29,8 @@ type clusterDatabases struct {
 	number  int
 }
 
-// readDatabases returns the contents of databasesFile, or zero if the file is missing, invalid or not for cluster repl.
+// readDatabases returns the contents of databasesFile, or zero if the file is missing or invalid, or if its cluster ID
+// is not repl.
 func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
 	text, _ := vfs.ReadFile(disk, databasesFile, 64)
 	if _, err := fmt.Sscanln(string(text), &d.cluster, &d.number); err != nil || d.cluster != idText(repl) || d.number < 1 {
@@ -88,8 +89,8 @@ func (w databasesWriter) Receive(d clusterDatabases) {
 	}})
 }
 
-// directory synchronizes Member.Close with the databasesWriter, so that no file is created after the server has
-// stopped.
+// directory synchronizes Member.Close with the writes of databasesFile and the spread-keys record, so that neither is
+// created after the server has stopped.
 type directory struct {
 	sync.Mutex
 	left bool

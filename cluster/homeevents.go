@@ -31,8 +31,8 @@ func (homeEventsPort) Origin(term uint64) homeevents.Position {
 	return homeevents.Origin(raft.BranchOf(raft.Term(term)))
 }
 
-// hearHomeEvents handles a frame sent by homeEventsPort.Send. It drops the frame if this node cannot answer yet, in
-// which case the sender retries.
+// hearHomeEvents handles a frame sent by homeEventsPort.Send. It drops the frame if the links are not ready or the
+// sender is not a known member. The sender retries.
 func (m *Member) hearHomeEvents(from raft.NodeID, frame []byte) {
 	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
 		m.Node.HearHomeEvents(from, frame)

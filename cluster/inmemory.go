@@ -18,9 +18,9 @@ import (
 // their votes, so each restart creates a new node with a new ID. The cluster replaces the old ID just as it would after
 // a disk loss. inmemory_quorumloss.go handles groups that lose their quorum.
 
-// CheckStorage returns an error if an in-memory node would start in a directory that contains data. It must neither
-// load that data, which is stale, nor give the impression that the data is safe. For a node with a disk, it returns an
-// error if the directory is known to be a copy of another node's.
+// CheckStorage returns an error if an in-memory node would start in a directory that contains data. Such a node must
+// neither load that data, which is stale, nor give the impression that the data is safe. For a node with a disk,
+// CheckStorage returns an error if the directory is known to be a copy of another node's.
 func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
 	if !cfg.InMemory() {
 		return refuseCopy(disk)
@@ -48,8 +48,8 @@ func (p Ports) withStorage(cfg *config.Config) Ports {
 	return p
 }
 
-// runVolatile starts the replicas of an in-memory node. founder is either zero or this node's ID, in which case this
-// node founds all groups.
+// runVolatile starts the replicas of an in-memory node. founder is this node's ID if it is creating the cluster, and
+// zero if it is joining one.
 func (m *Member) runVolatile(founder raft.NodeID) {
 	self := *m.self.Load()
 	self.Life = 1
@@ -81,8 +81,9 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	m.watchNodes(self)
 }
 
-// followBranches moves this node's replicas to the branches that the topology specifies. It keeps requesting a restart
-// until the replica's report shows that it has taken effect.
+// followBranches restarts this node's replicas on the branches that the topology specifies, or drops them if the
+// cluster is dissolved. A branch is one history of a group: a shard that loses its quorum starts over on a new one.
+// Each call repeats the request until the replica's report shows that it has taken effect.
 func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	reports := a.known().Reports

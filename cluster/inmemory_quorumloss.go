@@ -112,7 +112,7 @@ func (a *memberActor) startOver() {
 	a.dissolve()
 	a.life.abandoned = true
 	a.publish()
-	a.later(0, func(a *memberActor) { // deferred, because the rest of this turn may need the replicas
+	a.later(0, func(a *memberActor) { // deferred, because the caller may still need the replicas
 		a.abandon(newID, func() {
 			a.discovery, a.former = next, shape
 			a.lookForCluster()
@@ -120,9 +120,9 @@ func (a *memberActor) startOver() {
 	})
 }
 
-// An in-memory cluster that loses its quorum forms again from its nodes' command lines. Those still say --replicated
-// after a split, although clients may depend on a sharded cluster by then. Each survivor therefore asks the new cluster
-// to repeat the split.
+// When an in-memory cluster loses its quorum, its nodes form a new one from their command lines. If the old cluster
+// started out replicated and was later split, the command lines still say --replicated, but clients may now depend on a
+// sharded cluster. Each survivor therefore asks the new cluster to repeat the split.
 
 // formerShape holds the properties of a dissolved cluster that have yet to be restored in the new one.
 type formerShape struct {
@@ -144,8 +144,8 @@ func (a *memberActor) leftReplicated() bool {
 	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
 }
 
-// splitAgain asks the meta group's leader to restore the former shape. The periodic check repeats the request until the
-// topology reflects it, so the replies are ignored.
+// splitAgain restores the former shape. It sets the redirect setting once, and asks the meta group's leader to split.
+// The periodic check repeats the split request until the topology reflects it, so the reply is ignored.
 func (a *memberActor) splitAgain() {
 	former := &a.former
 	if !former.split || !a.storesSettings() {

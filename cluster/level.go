@@ -13,14 +13,15 @@ import (
 
 // During a rolling upgrade, nodes that run different releases share logs and messages. The cluster's feature level
 // determines which formats they may use (see package internal/level). This file prevents a node from opening a log
-// written at a higher level, and decides which level the node announces. raise, in place.go, proposes the next level.
+// written at a higher level, and decides which level the node announces. memberActor.raise proposes the next level.
 
 // CheckLevel returns an error if the write-ahead log on disk requires a newer release. dir is only used in the error
 // message. Call it before anything else reads or modifies the directory, because other files may have newer formats
 // too.
 func CheckLevel(dir string, disk vfs.Disk) error { return checkLevel(dir, disk, Level) }
 
-// checkLevel is like CheckLevel, for a server whose highest level is overridden by Ports.Level.
+// checkLevel is like CheckLevel, but also accepts levels up to known, which is Ports.Level, if that is higher than this
+// release's Level.
 func checkLevel(dir string, disk vfs.Disk, known int) error {
 	stated, err := persist.Level(disk) // I/O errors are reported later, by persist.Open
 	if errors.Is(err, persist.ErrVersion) {
@@ -98,7 +99,7 @@ func (m *Member) traits(t *topology.Topology) topology.Traits {
 	return own
 }
 
-// hideTraits removes from e any traits that the members of a cluster at level present might not be able to decode.
+// hideTraits removes from e any traits that the members of a cluster at the given level might not be able to decode.
 func hideTraits(e *topology.Entry, present int) {
 	if e.Kind == topology.CreateEntry {
 		present = e.Node.Highest

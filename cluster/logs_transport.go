@@ -25,7 +25,7 @@ func (*Member) BorrowsFrames() {}
 // BorrowsLongFrames implements peer.LongBorrower.
 func (*Member) BorrowsLongFrames() {}
 
-// receiveRaft passes the Raft messages in a peer's frames to the replicas, all in one turn.
+// receiveRaft passes the Raft messages in a peer's frames to the replicas as one batch.
 func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	h := m.logs.host.Load()
 	if h == nil {
@@ -51,20 +51,22 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	})
 }
 
-// flightBytes limits the total size of the entries that all groups may have in flight to one node. Snapshot chunks get
-// about half as much. Anything more waits for acknowledgements. The limit is well below the backlog at which a
-// connection drops frames.
+// flightBytes is the budget for the entries that all groups together have in flight to one node. Snapshot chunks get
+// about half as much, but at least two chunks per group. Anything more waits for acknowledgements. The budget is well
+// below the backlog at which a connection drops frames.
 const flightBytes = 32 << 20
 
-// batchBytes is the value of raft.Options.BatchBytes in a sharded cluster.
+// batchBytes is the value of raft.Options.BatchBytes on a node that runs without --replicated.
 const batchBytes = 32 << 10
 
 // shareFlight divides flightBytes among the groups. With few groups, each gets a window large enough to saturate a
 // high-latency link.
 func shareFlight(opt *replica.Options) {
-	const appends, chunkBytes = 2, 256 << 10 // full-size appends per Window, and the default ChunkBytes
+	// Raft keeps at most two full-size Append messages in flight to a peer, and ChunkBytes defaults to 256 KiB.
+	const appends, chunkBytes = 2, 256 << 10
 	share := flightBytes / len(opt.Groups)
 	opt.Raft.AppendBytes = cmp.Or(opt.Raft.AppendBytes, min(share/appends, 1<<20))
-	opt.Raft.Window = cmp.Or(opt.Raft.Window, 8) // room for small entries from several nodes at once
+	// A window of 8 lets many small Append messages, with entries from several nodes, be in flight at once.
+	opt.Raft.Window = cmp.Or(opt.Raft.Window, 8)
 	opt.Raft.ChunkWindow = cmp.Or(opt.Raft.ChunkWindow, min(max(share/2/chunkBytes, 2), 8))
 }

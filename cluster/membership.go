@@ -52,8 +52,8 @@ func contactsOf(all []response) []clusterjoin.Contact {
 	})
 }
 
-// heard processes any answer from another node. It learns either a member's address, or that another cluster is using
-// one of this cluster's addresses.
+// heard processes any answer from another node. If the node is in this cluster, heard learns its address and its
+// spread-keys list. Otherwise it checks whether another cluster is using one of this cluster's addresses.
 func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 	if from.Repl != a.m.Self().Repl {
 		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))

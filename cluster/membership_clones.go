@@ -30,12 +30,12 @@ const (
 
 // cloneCheck is the state of a restarted node until it has verified that it is not a clone.
 type cloneCheck struct {
-	*clusterjoin.CloneCheck // nil until the meta group's replica has applied its log
+	*clusterjoin.CloneCheck // nil until beginCloneCheck starts the check
 
 	begins time.Duration // when the check starts even if the log is still being applied
 }
 
-// beginCloneCheck starts the clone check once this node has learned the members from its log.
+// beginCloneCheck starts the clone check once this node has learned the members from its log, or after replayTime.
 func (a *memberActor) beginCloneCheck() {
 	q, v := a.cloneCheck, &a.groups.Report(groups.Meta).View
 	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
@@ -52,7 +52,7 @@ func (a *memberActor) beginCloneCheck() {
 	a.continueCloneCheck(q, addresses)
 }
 
-// continueCloneCheck acts on the check's verdict, or queries addresses if there is no verdict yet.
+// continueCloneCheck acts on the check's verdict, or queries the given addresses if there is no verdict yet.
 func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	switch verdict := q.Verdict(); {
 	case a.cloneCheck != q: // the check is over, possibly because of CLUSTER RESET
@@ -92,7 +92,7 @@ func (g *admission) use(f func(*admission)) {
 	f(g)
 }
 
-// unconfirmedRecords returns the members from the meta group's join entries that log does not record as committed.
+// unconfirmedRecords returns the members in those join entries of the meta group that are not known to be committed.
 func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
 	state := log.State(persist.Group(groups.Meta))
 	if state == nil {
@@ -177,8 +177,8 @@ func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
 	return verdict
 }
 
-// whenJudged calls then with the verdict for a process once it is no longer pending, or after verdictTimeout. The
-// verdict stays pending at least until this node has applied the meta group's log up to index.
+// whenJudged passes the verdict for a process to the callback once it is no longer pending, or after verdictTimeout.
+// The verdict stays pending at least until this node has applied the meta group's log up to index.
 func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(clusterjoin.Verdict)) {
 	verdict := clusterjoin.Verdict{Pending: true}
 	a.when(func() bool {

@@ -18,7 +18,8 @@ import (
 // vacatedFile exists while the node is vacated.
 const vacatedFile = datadir.Vacated
 
-// listen starts the clusterjoin.ListenTime period, and publishes the node's state again when it ends.
+// listen makes a new single-node cluster wait for clusterjoin.ListenTime before it serves keys, in case an earlier
+// cluster contacts this address. It publishes the node's state again when the wait ends.
 func (a *memberActor) listen() {
 	a.reuseGuard.Listen(a.now())
 	a.later(clusterjoin.ListenTime, (*memberActor).publish)
@@ -49,7 +50,7 @@ func (a *memberActor) unvacate() {
 	}
 }
 
-// claimSlots implements CLUSTER ADDSLOTS, by which the operator tells this node to serve keys.
+// claimSlots runs after CLUSTER ADDSLOTS or ADDSLOTSRANGE, by which the operator tells this node to serve keys.
 func (a *memberActor) claimSlots() {
 	a.reuseGuard.Claimed = true
 	a.unvacate()

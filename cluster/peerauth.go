@@ -33,7 +33,7 @@ func (m *Member) authCluster(t *topology.Topology) peerauth.Cluster {
 const demandsPeriod = time.Second
 
 // proposeDemands proposes any missing meta group records that this node's peer authentication policy needs. After an
-// error, a later memberActor.beat retries. Until then, a finding reports that the port is open.
+// error, a later memberActor.beat retries.
 func (a *memberActor) proposeDemands() {
 	missing := func() []topology.TextChange {
 		return a.m.peerAuth.Changes(a.m.authCluster(&a.topo), a.texts.Of(shareddefs.Demands))
@@ -84,7 +84,7 @@ func readAuthFiles(disk vfs.Disk) (dir peerauth.Directory, err error) {
 
 // Each member has its own requirepass, and an administrator of any member controls the whole cluster. A member that
 // restarted without its password would therefore expose an otherwise protected cluster. To prevent that, a marker file
-// records that the member had a password, and it refuses to start without one.
+// records that the member had a password, and the member then refuses to start without one.
 
 // passwordMarkFile contains the cluster ID. It is written when this node requires a password from clients and the
 // cluster port is protected by a secret or a key.

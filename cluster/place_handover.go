@@ -33,8 +33,8 @@ func (a *memberActor) usable(f groups.Facts, shard int) bool {
 // and the clients of those writes may get UNKNOWN.
 const storesTime = 5 * time.Second
 
-// transfer hands the leadership of g to replica to, or to the replica with the longest log if to is 0. id must come
-// from await. If transfer returns false, no outcome will be delivered for id.
+// transfer hands the leadership of g to the given replica, or to the one with the longest log if that argument is 0. id
+// must come from memberActor.await. If transfer returns false, no outcome will be delivered for id.
 func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool {
 	host, order := a.m.logs.host.Load(), raft.Transfer{ID: id, To: to}
 	if g == groups.Meta || !a.m.Node.WritesThrough() && a.m.Node.Handover() == nil {
@@ -60,7 +60,7 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 	})
 	then := a.waiting[id]
 	a.waiting[id] = func(o raft.Outcome) {
-		// Delay resuming, because the shard may not know yet that leadership has moved.
+		// Delay resuming the writes to origins, because the shard may not know yet that leadership has moved.
 		if o.Result == raft.Committed || o.Why == raft.NotLeader {
 			a.later(moves.TransferPeriod, func(*memberActor) { resume() })
 		} else {
@@ -72,11 +72,11 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 }
 
 // Before a transfer or a split, the leader proves to the replicas that the keys it tracks through an origin's change
-// feed are up to date, so that the next leader can keep them (see freshness.Handover). Earlier releases reject both
-// questions.
+// feed are up to date, so that the next leader can keep them (see freshness.Handover). The proof takes two requests,
+// both of which earlier releases reject.
 const (
 	askRecord questionKind = "record" // start recording the change notices for Group under Token
-	askVouch  questionKind = "vouch"  // the origins whose patterns are in Args have since passed a barrier
+	askVouch  questionKind = "vouch"  // the origins whose patterns are in Args have caught up since askRecord
 )
 
 // After these timeouts, a handover continues without the replicas or origins that have not responded. The affected keys
@@ -104,7 +104,8 @@ func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	})
 }
 
-// askReplicas runs one step of a handover on nodes, and calls then with the nodes that completed it in time.
+// askReplicas sends one step of a handover to the given nodes, and passes those that completed it in time to the
+// callback.
 func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agreed []raft.NodeID)) {
 	var agreed []raft.NodeID
 	left := len(nodes)

@@ -9,8 +9,8 @@ import (
 
 // This file sends and answers the questions of a moves.Survey, which collects shard sizes and memory limits.
 
-// surveyed calls then with a placement input that includes shard sizes. It does so immediately if the last survey is
-// still valid, and otherwise after a new one.
+// surveyed passes the callback a placement input that includes shard sizes. It does so immediately if the last survey
+// is still valid, and otherwise after a new one.
 func (a *memberActor) surveyed(then func(*placement.Input)) {
 	deliver := func() {
 		in := a.moveFacts().Input()
@@ -27,8 +27,8 @@ func (a *memberActor) surveyed(then func(*placement.Input)) {
 	}
 }
 
-// takeSurvey collects measurements from all members that are not silent. A node on an earlier release reports none, and
-// is treated as having no memory limit.
+// takeSurvey collects measurements from all responsive members. A node on an earlier release reports none, and is
+// treated as having no memory limit.
 func (a *memberActor) takeSurvey() {
 	version, others := a.topo.Version, a.neighbours.Others(a.known(), a.moveFacts().Silent)
 	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting(), Pinned: a.pinned.At(a.now())}
@@ -52,7 +52,7 @@ func (a *memberActor) takeSurvey() {
 	})
 }
 
-// measure calls then with this node's measurements, in a later turn of the actor.
+// measure passes this node's measurements to the callback, which runs later on the member actor.
 func (a *memberActor) measure(then func(moves.Measures)) {
 	m := a.m
 	m.Node.MeasureShards(func(sizes []int64) {

@@ -138,7 +138,7 @@ type submitters struct {
 // waitingPeriod is how often the replicas are reminded that a follower has clients waiting.
 const waitingPeriod = 250 * time.Millisecond
 
-// noteWaiting makes the leader replicate to follower without delay, because the follower's clients are waiting for
+// noteWaiting makes the leader replicate to a follower without delay, because that follower's clients are waiting for
 // their entries.
 func (m *Member) noteWaiting(follower raft.NodeID) {
 	s, h := &m.submitters, m.logs.host.Load()
@@ -169,7 +169,7 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 }
 
 // looksStandalone reports whether clients see the cluster as a single server with Sentinels. A replicated cluster that
-// has been sharded keeps that appearance as long as it forwards commands.
+// has been sharded keeps that appearance as long as the redirect setting is "forward".
 func (a *memberActor) looksStandalone() bool {
 	sharded := len(a.known().Shown.Shards) > 1
 	return a.m.cfg.Replicated && (!sharded || a.m.Node.Config().Redirect == config.RedirectForward)

@@ -96,7 +96,8 @@ func (a *memberActor) restoresDump() bool {
 	case m.cfg.MaxMemory <= 0:
 		return m.fileSize(m.cfg.DBFilename) > largeDumpBytes
 	}
-	// The file is compressed, so even a small one may contain more keys than fit on one node.
+	// With more nodes than replicas per shard, always use a restore: the file is compressed, so even a small one may
+	// contain more keys than fit on one node. Otherwise, use one if the file is large compared with maxmemory.
 	return founders > m.cfg.FirstFactor(founders) || m.fileSize(m.cfg.DBFilename) > m.cfg.MaxMemory/4
 }
 
@@ -157,8 +158,8 @@ func (a *memberActor) replaceRestorer() []topology.TextChange {
 	return mark.change()
 }
 
-// ReportRestore publishes the progress of the restore that Ports.Restore started to all nodes. It calls done exactly
-// once, on any goroutine. If err is nil, restores indicates whether this node was still the restorer.
+// ReportRestore publishes to all nodes the progress of the restore that Ports.Restore started. It calls done exactly
+// once, on any goroutine. If err is nil, done's first argument reports whether this node was still the restorer.
 func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err error)) {
 	m.certainly(answered{func(a *memberActor) {
 		restores := false
@@ -184,9 +185,9 @@ func (m *Member) Settled(done func(bool)) {
 }
 
 // fetchesBackup reports whether creating the cluster must wait for the restore-from backup, and if so starts fetching
-// it. Only the node that is about to create the cluster fetches it, because all nodes would wait if several had an RDB
-// file. Its claim makes the other nodes wait during the download. Afterwards it polls them again, because their earlier
-// answers are stale.
+// it. Only the node that is about to create the cluster fetches it, because no cluster forms if several nodes have an
+// RDB file. The node announces that it will create the cluster, so the others wait during the download. Afterwards it
+// polls them again, because their earlier answers are stale.
 func (a *memberActor) fetchesBackup() bool {
 	m := a.m
 	if m.cfg.Backup.RestoreFrom == "" || m.ports.FetchBackup == nil || a.join.fetched {

@@ -78,7 +78,8 @@ type announcer interface {
 	Announce(channel string, message []byte)
 }
 
-// leaderlessTime is how long a replicated node can be without a leader before it fails load balancer health checks.
+// leaderlessTime is how long a replicated node can be without a leader before it reports itself as a replica, so that
+// load balancers notice.
 const leaderlessTime = 5 * time.Second
 
 // longLeaderless reports whether no view has had a leader within leaderlessTime.

@@ -19,7 +19,7 @@ import (
 // therefore stored in the meta group. A cluster that started out sharded only shares settings.Values.Sharded.
 type sharedSettings struct {
 	view    *settings.Node // created lazily by values
-	settled bool           // the meta group has stored all of this node's pending changes
+	settled bool           // this node has no changes left to store in the meta group
 }
 
 // values returns this node's and the cluster's setting values, initializing them from the startup configuration if
@@ -35,8 +35,8 @@ func (s *sharedSettings) values(m *Member) *settings.Node {
 	return s.view
 }
 
-// changes returns the updates that the meta group must store for this node and for the new values, given the cluster's
-// members.
+// changes returns the updates that the meta group needs in order to store the given values, along with anything else
+// about this node that is not stored yet.
 func (s *sharedSettings) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
 	names := sliceutil.Map(members, m.stableName)
 	return s.values(m).Changes(m.ownStableName(), names, values)
@@ -108,8 +108,8 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 	})
 }
 
-// storesSettings reports whether the meta group can store settings, possibly after an election. After a restart, the
-// shard may well elect its leader first, which also proves that there is a quorum.
+// storesSettings reports whether the meta group can store settings, possibly after an election. A leader of shard 0
+// counts too: after a restart it may be elected before the meta group's leader, and it proves that there is a quorum.
 func (a *memberActor) storesSettings() bool {
 	f := a.known()
 	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
@@ -137,7 +137,7 @@ func (a *memberActor) keepSettings() {
 	}
 }
 
-// awaitOthersSettings calls then once all responsive members have applied this node's version of the settings. A
+// awaitOthersSettings runs the callback once all responsive members have applied this node's version of the settings. A
 // missing answer is not an error, because the settings are already stored, and that member will get them from the meta
 // group.
 func (a *memberActor) awaitOthersSettings(then func()) {

@@ -71,9 +71,9 @@ func (a *memberActor) endSplits() {
 	}
 }
 
-// outlives reports whether g, a group that has a leader, descends from a retired replica on this node. A node that was
-// removed from the cluster retires the parent here, because it receives no topology that shows the split. After a
-// restart, it has no topology at all.
+// outlives reports whether g, a group that has a leader, is the child of a retired group and this node still has a
+// replica of one of its ancestors. A node that was removed from the cluster never receives a topology that shows the
+// split, and has none at all after a restart, so outlives retires the parent for it.
 func (a *memberActor) outlives(g raft.Group) bool {
 	f := a.known()
 	l := groups.Lineage{Layout: f.Shown.Layout()}
@@ -98,12 +98,14 @@ func (m *Member) splitExamples(shards []int) map[int]string {
 	return all
 }
 
-// splitHazards returns, for each shard, the features used by this node's clients that a split would break.
+// splitHazards returns, for each shard, this node's objections to a split. These are mainly the features used by its
+// clients that a split would break.
 func (a *memberActor) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}
 	for _, shard := range shards {
 		used := a.m.Node.SplitHazards(shard)
-		if objection := a.earlySpread(); objection != "" { // older leaders understand no other kind of objection
+		// Report this as a hazard too, because older leaders understand no other kind of objection.
+		if objection := a.earlySpread(); objection != "" {
 			used = append(used, objection)
 		}
 		if len(used) > 0 {

@@ -10,7 +10,8 @@ import (
 	"duva/raft"
 )
 
-// This file executes the attempts of a splits.Sealer, and answers the questions sent by other nodes' attempts.
+// To split a shard, its leader asks the replicas to divide their hash tables, and then appends the seal, the log entry
+// at which all replicas split. This file executes these steps for a splits.Sealer, and answers other leaders' requests.
 
 const (
 	askDivide     questionKind = "divide"      // prepare to split Group; refuse until ready
@@ -81,13 +82,14 @@ func (a *memberActor) divide(g raft.Group) string {
 	return ""
 }
 
-// seal appends the seal entry once the origins are ready, unless the group's membership has changed since version base.
+// seal appends the seal entry once the origins are ready, unless the group's membership version is no longer base.
 func (a *memberActor) seal(at *splits.Attempt, base raft.Index) {
 	m, host, shard := a.m, a.m.logs.host.Load(), at.Shard
 	var resume func()
 	end := func(why string) {
 		at.Ended(why, a.now())
-		a.later(moves.TransferPeriod, func(a *memberActor) { // the shard may not have split yet
+		// Delay resuming the writes to origins, because the shard may not have split yet.
+		a.later(moves.TransferPeriod, func(a *memberActor) {
 			a.sealer.Unblock()
 			resume()
 		})

@@ -33,10 +33,10 @@ type spreadState struct {
 	cluster spreadkeys.Choice // the cluster's fixed list, or zero if the node knows of none
 	stored  spreadkeys.Record // the record on disk, or zero if there is none for this cluster
 	retryAt time.Duration     // the earliest time to retry storing the record
-	splits  []func()          // splits waiting for unsure to clear; only in a replicated cluster's first split
+	splits  []func()          // first splits of a replicated cluster that wait for the list to be confirmed
 
-	// unsure is set while the active list may be wrong, in which case no table may be divided. It may be read from any
-	// goroutine.
+	// unconfirmed is set while the active list may be wrong, in which case the node must not divide its hash tables for
+	// a split. It may be read from any goroutine.
 	unsure atomic.Bool
 }
 
@@ -54,7 +54,7 @@ func (m *Member) chooseSpread(cluster spreadkeys.Choice) (spreadkeys.Choice, err
 	return spreadkeys.Choose(given, cluster)
 }
 
-// readSpread returns the record in the data directory, or zero if there is none for cluster repl.
+// readSpread returns the record in the data directory, or zero if there is none or its cluster ID is not repl.
 func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
 	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreadkeys.MaxRecordBytes)
 	if err == nil {
@@ -69,7 +69,7 @@ func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
 	return r, nil
 }
 
-// storeSpread writes the record for a node whose active list is list, unless it is already stored or none is needed.
+// storeSpread writes the record, unless it is already stored or none is needed. The argument is the node's active list.
 func (m *Member) storeSpread(list string) error {
 	s := &m.spread
 	want := spreadkeys.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
@@ -268,8 +268,8 @@ func (m *Member) spreadObstacle() string {
 	return " has not stored spread-keys yet"
 }
 
-// stateSpread adds the list to an entry that may fix it. It returns the reason why the entry cannot carry the list, or
-// "".
+// stateSpread adds the list to an entry that may make it permanent. It returns the reason why the entry cannot carry
+// the list, or "".
 func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
 	list := a.m.spreadList()
 	isSplit := e.Kind == topology.SplitEntry || e.Kind == topology.SplitDoneEntry

@@ -8,10 +8,11 @@ import (
 	"duva/raft"
 )
 
-// maxTopologyBytes is the maximum size of a meta group snapshot. A larger one is treated as damaged.
+// maxTopologyBytes is the size of the largest meta group snapshot that loggedSpread reads. It treats a larger one as
+// damaged.
 const maxTopologyBytes = 16 << 20
 
-// loggedSpread recovers the spread-keys list from the meta group's replica in log. It is needed if a directory has
+// loggedSpread recovers the spread-keys list from the meta group's replica in the log. It is needed if a directory has
 // sharded data but no spread-keys record, because the shards would otherwise serve with the wrong list until that
 // replica has applied its entries. It reads as much as it can, and leaves it to the replica to report any damage.
 func loggedSpread(disk vfs.Disk, log *persist.Log, shards int) string {

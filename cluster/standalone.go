@@ -22,8 +22,8 @@ import (
 //	CONFIG SET appendonly no   journalPort's methods end the log, once all keys are in an RDB file
 //	--replicated               HandOver replaces the log with an RDB file, which the new cluster takes over
 
-// StartAlone starts a standalone server without a write-ahead log. CONFIG SET appendonly yes creates one, or fails with
-// refusal if that is not nil. Close does nothing until there is a log.
+// StartAlone starts a standalone server without a write-ahead log. CONFIG SET appendonly yes creates one, unless
+// refusal is not nil, in which case the command fails with that error. Close does nothing until there is a log.
 func StartAlone(sys *actor.System, cfg *config.Config, ports JournalPorts, refusal error) *Journal {
 	j := newJournal(sys, &ports)
 	if refusal != nil {
@@ -55,7 +55,8 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 			log.Close("the log cannot begin")
 		}
 	}
-	if err != nil && len(others) == 0 { // Delete would also remove other programs' files
+	// Clean up, unless the snapshot directory already had files: persist.Delete would remove those too.
+	if err != nil && len(others) == 0 {
 		_ = persist.Delete(ports.Disk) // fails if the log has no files yet
 	}
 	if err != nil && persist.Exists(ports.Disk) == nil {

@@ -13,8 +13,8 @@ import (
 // WAIT and WAITAOF ask how far a client's writes have been replicated or persisted. Package node does the waiting. This
 // file tells it how many replicas have the entries, and syncs the log on its behalf.
 
-// Acknowledged implements node.Acknowledger. marks holds the commit index of each shard, or 0 for a shard led by
-// another node.
+// Acknowledged implements node.Acknowledger. marks holds the log index that each shard's replicas must reach. It is nil
+// in the first call, which sets it to the commit index of each shard that this node leads, and 0 for the others.
 func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes int)) {
 	host, view := m.logs.host.Load(), m.view.Load()
 	if host == nil {
@@ -45,9 +45,9 @@ func commitMarks(reports []replica.Report, shards int) []uint64 {
 	return marks
 }
 
-// acknowledgedBy counts the other replicas that have reached their shard's mark, and returns the minimum over all
-// shards. complete reports whether every replica has. Once this node stops leading a shard, it knows nothing about that
-// shard's progress.
+// acknowledgedBy counts the other replicas that have reached their shard's mark, and returns the minimum over the
+// shards that have a mark. complete reports whether every replica has reached it. Only a leader tracks its followers'
+// progress, so the count is 0 once this node stops leading one of these shards.
 func acknowledgedBy(reports []replica.Report, marks []uint64) (fewest int, complete bool) {
 	fewest, complete = -1, true
 	for i := range reports {
