@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Admins returns the SHA-256 hashes of the passwords that grant full control, which are those of the users who may run
-// ACL SETUSER. If the default user is among them, one of its passwords comes first. guarded is true if the server uses
-// passwords and no one can get full control without one.
+// Admins returns the SHA-256 hashes of the passwords that grant full control, which are those of the enabled users who
+// may run ACL SETUSER. If the default user is among them, one of its passwords comes first. guarded is false if such a
+// user needs no password, or if no user has a password and the default user is open to everyone.
 func (us *Users) Admins() (passwords [][sha256.Size]byte, guarded bool) {
 	setUser := us.catalog.Table.LookupFull([]byte("acl|setuser"))
 	for _, u := range us.list {

@@ -9,7 +9,7 @@ import (
 
 // KeyFilter returns a predicate that reports whether the user may access a key in database 0, for commands such as
 // FT.SEARCH that find their own keys. Write commands need write permission for the key, and all others need read
-// permission. KeyFilter returns nil if the user may access every key.
+// permission. KeyFilter returns nil if a selector that allows the command has the allkeys rule.
 func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) bool {
 	needs := reads
 	if cmd.Flags&cache.Write != 0 {

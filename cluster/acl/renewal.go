@@ -6,8 +6,8 @@ import "crypto/subtle"
 // never stored or sent to other nodes. It stops working once the old password is removed from the user.
 type renewal struct{ old, next digest }
 
-// Renew returns a copy of us in which the default user accepts next for as long as it accepts old. It replaces any
-// earlier renewal.
+// Renew returns a copy of the users in which the default user also accepts the next password, for as long as it accepts
+// the old one. It replaces any earlier renewal.
 func (us *Users) Renew(old, next string) *Users {
 	after := *us
 	after.renewal = renewal{hash([]byte(old)), hash([]byte(next))}
