@@ -38,7 +38,7 @@ func (in *inlet) carry(now time.Duration, purpose peer.Purpose, bytes int) time.
 	return in.free - now + in.latency
 }
 
-// strikeBandwidth throttles a server's link or disk for a few seconds.
+// strikeBandwidth throttles a server's link or disk for up to four seconds.
 func (w *World) strikeBandwidth(s *server) {
 	rate, label := &s.inlet.rate, "narrow link"
 	if !w.Plan.Volatile && w.OneIn(2) {
@@ -49,7 +49,7 @@ func (w *World) strikeBandwidth(s *server) {
 	w.After(w.upTo(4*time.Second), func() { *rate = 0 })
 }
 
-// pacedDisk is a server's disk, with writes throttled to server.diskRate.
+// pacedDisk is a server's disk, with writes throttled to server.diskRate, and snapshot I/O to server.snapRate.
 type pacedDisk struct {
 	*vfs.Sim
 	s *server
