@@ -14,7 +14,7 @@ import (
 type banker struct {
 	w      *World
 	name   string
-	behind [][]string // commands to run in a transaction with the current one; see form
+	behind [][]string // further commands to run in a transaction with the current one
 
 	count  int64 // as of the last reply
 	doubts int64 // transfers with an unknown outcome that count does not include

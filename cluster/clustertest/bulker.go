@@ -10,9 +10,8 @@ import (
 	"duva/resp"
 )
 
-// bulker sends pipelines that do not fit in one round, and occasionally not in one log entry. Each command or
-// transaction either adds 2 to a counter or reads it, so the replies reveal any step that is lost, repeated, torn or
-// reordered.
+// bulker sends long pipelines, which occasionally do not fit in one log entry. Each step adds 2 to a counter, reads it,
+// or fails on purpose, so the replies reveal any step that is lost, repeated, partly applied or reordered.
 type bulker struct {
 	w         *World
 	name      string
@@ -24,7 +23,8 @@ type bulker struct {
 	doubts int64      // how much the steps with an unknown outcome may still add
 }
 
-// bulkStep is a command or transaction whose reply ends with the counter's value. KEY is a placeholder for the counter.
+// bulkStep is a command or transaction. If it succeeds, its reply ends with the counter's value. In its commands, KEY
+// is a placeholder for the counter's key.
 type bulkStep struct {
 	commands []string
 	adds     int64

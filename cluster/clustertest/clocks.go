@@ -23,7 +23,8 @@ func (w *World) correctClocks() {
 	}
 	end := deadline("{clock}minute")
 	set(time.Hour)
-	w.until(restWithin, func() string { // the clock of a server that just left still counts for a while
+	// Wait for the log's time to jump ahead too. The clock of a server that has just left can hold it back for a while.
+	w.until(restWithin, func() string {
 		if w.insist("SET", "{clock}any", "v", "EX", "60"); deadline("{clock}any") < end+120 {
 			return "the time of the log has not followed the clocks"
 		}

@@ -25,7 +25,7 @@ const healWithin = 5 * time.Minute
 // corruption holds the state of the corruption fault.
 type corruption struct {
 	period   time.Duration // interval between a group's replica comparisons; 0 for the default
-	expected []raft.Group  // groups whose replicas may differ; this extends to their descendants
+	expected []raft.Group  // groups whose replicas may differ, as may those of groups split from them
 	hash     uint64        // hash of the planted key, or 0 if there is none
 }
 

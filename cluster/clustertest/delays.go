@@ -11,7 +11,7 @@ import (
 
 // The maximum time between a publisher's reply and the delivery of its message to the subscribers on healthy nodes.
 const (
-	usualDelay = 150 * time.Millisecond // shorter than a replica waits before publishing from its log
+	usualDelay = 150 * time.Millisecond // too short for a replica's fallback, which is to publish from its log
 	lossDelay  = 4 * time.Second        // after losing a machine, as documented in the manual
 )
 
@@ -53,7 +53,8 @@ func (a *announcers) checkDelays() {
 	a.check()
 }
 
-// resume reconnects the clients, and clears any waits for messages that were lost during the random faults.
+// resume reconnects the clients. It then publishes on every server and waits, so that no node is still waiting for a
+// message that was lost during the random faults.
 func (a *announcers) resume() {
 	w := a.w
 	for _, s := range w.servers { // a throttled link is only healthy again once its backlog has drained
@@ -76,8 +77,8 @@ func (a *announcers) resume() {
 	}
 }
 
-// limitDelay applies limit to the messages that are sent and acknowledged within the next d. If lost is set, the
-// clients stop afterwards.
+// limitDelay applies limit to the messages that are sent and acknowledged within the next d. If lost is not nil, that
+// server's clients are exempt, and all clients stop publishing afterwards.
 func (a *announcers) limitDelay(limit time.Duration, lost *server, d time.Duration) {
 	a.timing = &timing{a.w.Elapsed(), limit, lost}
 	a.w.pass(d)

@@ -49,7 +49,7 @@ type excuse struct {
 type sentMessage struct {
 	series, number int
 	at             time.Duration
-	writes         bool       // the message is an effect of a write
+	writes         bool       // the message is an effect of a write, as opposed to a plain PUBLISH
 	olderLevel     bool       // sent at an older feature level, which may drop it after a timeout
 	joining        *process   // the sender, if it was not a member yet and so had no receivers
 	ran            bool       // the message is plain, or its write ran; may only be known at the end
@@ -68,8 +68,9 @@ type process struct {
 	age      func() time.Duration       // according to its own monotonic clock
 	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last snapshot chunk arrived, or 0
-	greeted  map[*process]time.Duration // when the first probe from each other process arrived
-	// skipped is the last time that a first probe came from an older process that had already published, or 0.
+	greeted  map[*process]time.Duration // when each other process's first broadcast probe arrived
+	// skipped is the last time that this process may have skipped messages, or 0. That happens when the first probe
+	// arrives from an older process that has already published.
 	skipped time.Duration
 	reached map[*process]time.Duration // when the last frame from each other process arrived
 	expired time.Duration              // messages sent up to this time may no longer be resent; 0 if none
@@ -126,7 +127,7 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && here.greeted[from] == 0 {
 		here.greeted[from] = s.w.Elapsed()
 		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
-		older := from.began < here.began || age > here.age() // a suspend can shorten either age
+		older := from.began < here.began || age > here.age() // a suspend stops a process's clock, so check both
 		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
 			here.skipped = s.w.Elapsed()
 		}
@@ -182,8 +183,8 @@ func (w *World) newDisconnections() disconnections {
 // hasOlderLevel reports whether s still believes that the cluster is below the newest feature level.
 func (s *server) hasOlderLevel() bool { return s.member.Audit().Topology.Level < level.Newest }
 
-// runsAfter returns t, or the end of the server's last pause if that is later and the pause began no more than
-// closeTime after t.
+// runsAfter returns the time at which the server can react to an event at time t. That is t, or the end of the server's
+// last pause if that is later and the pause began no more than closeTime after t.
 func (s *server) runsAfter(t time.Duration) time.Duration {
 	if s.process.paused <= t+closeTime {
 		return max(t, s.stalled)
@@ -214,8 +215,8 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 	}
 }
 
-// judge records that a subscriber's connection to s has ended. Unless there is an obvious reason, the needless method
-// checks it later.
+// judge records that a subscriber's connection to s has ended. Unless there is an obvious reason, the disconnection is
+// saved for disconnections.needless to check later.
 func (d *disconnections) judge(s *server) {
 	switch here := s.process; {
 	case !s.up || s.stopping() || s.dying != nil || s.dismissed:
@@ -249,7 +250,8 @@ func (d *disconnections) needless() string {
 func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
-	// If every server still has its replica, the log delivers the messages of a node that is cut off.
+	// After the random faults, if every server has a replica of every shard, the log delivers the messages of a node
+	// that is cut off.
 	logged := d.settled > 0 && d.w.topology().Factor >= len(d.w.servers)
 	for _, m := range d.sent[d.settled:] {
 		if slices.Contains(m.heardAt, here) {
@@ -271,7 +273,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 			why = "a node took longer to join than a message is kept"
 		case m.writes && m.olderLevel:
 			why = "a message is of an older level"
-		// A lost plain message leaves no gap, so only writes count.
+		// A node cannot detect that a plain message was lost, so only the messages of writes are an excuse.
 		case m.writes && !logged && (m.at <= d.w.lastDeath || removal || gaveUp):
 			why = "a message may be gone with a node"
 		}

@@ -31,7 +31,7 @@ type series struct {
 type subscriber struct {
 	at    *server
 	began time.Duration
-	due   map[int]int // per series, all messages after this one must arrive; nil until SUBSCRIBE is confirmed
+	due   map[int]int // per series, all higher numbers must arrive; nil until SUBSCRIBE is confirmed
 	last  map[int]int // per series, the last message received
 	ended bool
 }
@@ -46,7 +46,7 @@ func (w *World) newMessages() *messages {
 	return m
 }
 
-// connect opens a connection to a running server. ended is called once.
+// connect opens a connection to a running server. It calls ended once, when the connection is lost.
 func (w *World) connect(s *server, replied func(nodetest.Reply), ended func()) *nodetest.Line {
 	return s.connect(w.net.delay, replied, ended)
 }
@@ -128,8 +128,8 @@ func (s *server) noteRemoval(line string) {
 	switch {
 	case strings.HasPrefix(line, "the cluster has removed this node"):
 		s.removed = math.MaxInt64
-		// Rolled-back disks may have dropped the server from the cluster. It then applies the removal before its
-		// readmission.
+		// The check does not apply if disks were rolled back (w.forked). The cluster may then have removed and
+		// readmitted the server, which applies the removal while the newest topology already lists it again.
 		if !s.dismissed && !s.w.forked && s.w.topology().Member(s.member.Self().Node) != nil {
 			s.w.Failf("%s considers itself removed, although it is a member", s.name)
 		}

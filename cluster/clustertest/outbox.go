@@ -14,9 +14,9 @@ import (
 // and each message carries its position in the pipeline.
 //
 // Once a message has arrived, a reader must find the keys of all earlier successful writes. Conversely, when the reader
-// finds a key, a witness publishes that key's position on the pipeline's node. A node's messages stay in order, so no
-// earlier message from the pipeline may arrive after the witness's. In addition, two subscribers, one of which uses a
-// pattern, must receive all messages in the same order.
+// finds a key, another client (the witness) publishes that key's position on the node that runs the pipeline. A node's
+// messages stay in order, so no earlier message from the pipeline may arrive after the witness's. In addition, two
+// subscribers, one of which uses a pattern, must receive all messages in the same order.
 type outbox struct {
 	w    *World
 	name string // the channel name, and the prefix of the keys
@@ -171,7 +171,7 @@ func (o *outbox) drawWrite(key string) [][]string {
 func (o *outbox) written(r nodetest.Reply) {
 	o.replies++
 	if r.Kind == resp.KindError || len(r.List) > 0 && r.List[0].Kind == resp.KindError {
-		o.end() // the write may take effect after later ones
+		o.end() // a failed write may still take effect, even after later ones
 		return
 	}
 	if i := slices.IndexFunc(o.steps, func(s outboxStep) bool { return s.replies == o.replies }); i >= 0 {

@@ -15,7 +15,7 @@ import (
 //
 // While the original node is down or cut off, no one can tell a clone from a node that has moved. Similarly, a new
 // process cannot tell its own cluster from another unless some node remembers it. Each intrusion therefore has a
-// premise, and ends as soon as the premise no longer holds.
+// premise, the condition under which its outsiders can be recognized, and ends as soon as that no longer holds.
 
 // intrusion is a fault that involves outsiders. A World has at most one at a time.
 type intrusion struct {

@@ -6,7 +6,7 @@ import "time"
 //
 // A fault only exposes a bug if commands are in flight when it strikes, or right after the cluster recovers. Commands
 // at other times mostly waste CPU. We therefore start a "rush", in which all clients send their next commands at once,
-// shortly before each fault and whenever a group elects a new leader. Between rushes, clients send slowly.
+// around most faults and after elections. Between rushes, clients send slowly.
 type pace struct {
 	until   time.Duration // when the latest rush ends
 	resting []rest        // the rests that have started since the last rush
@@ -19,7 +19,7 @@ type rest struct {
 }
 
 const (
-	rushTime  = 2 * time.Millisecond   // a fault strikes within this time after its rush starts
+	rushTime  = 2 * time.Millisecond   // the length of a rush; a random fault strikes within it
 	rushThink = 500 * time.Microsecond // the longest rest during a rush
 	rushGap   = 20 * time.Millisecond  // minimum gap between election rushes; many groups elect at once
 )

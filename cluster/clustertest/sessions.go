@@ -9,9 +9,9 @@ import (
 	"duva/resp"
 )
 
-// sessions checks that a listener on any server either receives the home shard's keyspace events exactly once and in
-// order, or is disconnected. Each write increments a counter and triggers an event for a key that ends in the new
-// value.
+// sessions checks that a listener on any server either receives keyspace events exactly once and in order, or is
+// disconnected. The events come from the home shard, which holds the keys that do not match spread-keys. Each write
+// increments a counter and triggers an event for a key that ends in the new value.
 type sessions struct {
 	w            *World
 	acknowledged int // the highest counter value seen in a reply
@@ -97,8 +97,8 @@ func (e *sessions) received(l *sessionListener, r nodetest.Reply) {
 	e.w.sometimes("event of the home received")
 }
 
-// missing describes a connected listener that has missed an event, or returns "". It skips replicated clusters, whose
-// spare nodes publish no events, and clusters in which a server runs an older release.
+// missing describes a connected listener that has missed an event, or returns "". It skips replicated clusters, where a
+// node without a replica publishes no events, and clusters in which a server runs an older release.
 func (e *sessions) missing() string {
 	for _, s := range e.w.servers {
 		if s.level != 0 || s.member.Node.Replicated() {

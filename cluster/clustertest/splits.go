@@ -12,8 +12,8 @@ import (
 	"duva/raft"
 )
 
-// The critical moments of a split last only a few milliseconds, so randomly timed faults rarely hit them. In a world
-// with splits, we therefore may inject a fault whenever a replica reaches the next stage of a split.
+// The critical moments of a split last only a few milliseconds, so randomly timed faults rarely hit them. A world with
+// splits may therefore inject a fault whenever a replica reaches the next stage of a split.
 
 // DrawSplitPlan generates a random plan in which the operator splits shards.
 func DrawSplitPlan(w *nodetest.World) Plan {
@@ -25,12 +25,12 @@ func DrawSplitPlan(w *nodetest.World) Plan {
 	p.Splits, p.Shards, p.Faults = 1+w.Rand.IntN(3), min(p.Shards, 2), p.Faults/3
 	p.AutoSplit = w.Seed()%41 == 0 // rarely, because such a world has up to 64 shards and is slow
 	if p.Replicated {
-		p.Copiers = 0 // client tracking ends with the split
+		p.Copiers = 0 // a split would end their client tracking
 	}
 	return p
 }
 
-// stage is a replica's progress through a split.
+// stage is a replica's progress through a split. The seal is the log entry that ends the parent group.
 type stage uint8
 
 const (
@@ -42,7 +42,8 @@ const (
 
 var stageNames = [...]string{"open", "seal appended", "seal committed", "parent dropped"}
 
-// sealOf identifies the seal of one branch of a group's history.
+// sealOf identifies a group's seal. With --storage memory, a group that loses its data starts a new history (a branch),
+// which can be sealed again.
 type sealOf struct {
 	cluster clusterID
 	group   raft.Group

@@ -2,8 +2,8 @@ package clustertest
 
 import "duva/cache"
 
-// spreadLists are the values used for spread-keys. Each workload stays in the home shard under one list, and is spread
-// across shards under another.
+// spreadLists are the values used for spread-keys. Keys that match are spread across the shards, and the rest stay in
+// one shard, the home shard. The lists are chosen so that most workloads run both ways.
 var spreadLists = []string{
 	"*",
 	"spread:*",

@@ -59,7 +59,8 @@ func (s *server) leave() {
 // stopping reports whether the current process has received SIGTERM.
 func (s *server) stopping() bool { return s.up && s.stopped == s.lives }
 
-// closeLines ends the process once all of its connections have closed, or at time until.
+// closeLines shuts down the server's client connections. It ends the process once they have all closed, or at the
+// deadline until.
 func (s *server) closeLines(until time.Duration) {
 	w, life := s.w, s.lives
 	for _, l := range s.lines {

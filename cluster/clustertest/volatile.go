@@ -79,7 +79,8 @@ func (s *server) restart() {
 	}
 }
 
-// split partitions the servers into two random sets, possibly for longer than it takes them to poll for a lost quorum.
+// split partitions the servers into two random sets. The partition may last long enough for the servers to suspect that
+// a quorum is permanently lost.
 func (w *World) split() {
 	w.sometimes("split")
 	sides := w.Uint64()
@@ -107,8 +108,9 @@ func (w *World) whenReady(f func()) {
 	}
 }
 
-// branchOf returns the branch that a shard's data belongs to, given that it includes the entry at index. It returns
-// false if the server's reports are too old to tell.
+// branchOf returns the branch that a shard's data belongs to, given that the data includes the entry at index. An
+// in-memory shard starts a new branch of its history when it loses its data. known is false if the server's reports are
+// too old to tell.
 func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
 	a := s.member.Audit()
 	if !a.Topology.Has(shard) {
@@ -157,8 +159,8 @@ func (v *versions) now() int {
 	return v.moment
 }
 
-// violation explains why a read of key that started at time called must not return value. It returns "" if the value is
-// legal.
+// violation explains why a read of key must not return value, or returns "" if it may. The argument called is the
+// logical time at which the read started.
 func (v *versions) violation(key string, called int, value string) string {
 	n, err := strconv.Atoi(value)
 	if err != nil || n < 0 || n >= len(v.writes) || v.writes[n].key != key || v.writes[n].refused {
