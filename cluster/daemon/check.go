@@ -63,8 +63,8 @@ var redisNode = regexp.MustCompile(`(?m)^[0-9a-f]{40} `)
 
 const checkFailed = "duva: the check failed:\n%v\n"
 
-// check implements --check. It reports all problems with the configuration, and with the files, host names and memory
-// that it needs. err is the error from config.Load.
+// check implements --check. It reports problems with the configuration, and with the files, host names and memory that
+// the server would need. err is the error from loading the configuration.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	errs := []error{err, settle(cfg)}
 	disk := vfs.OS(cfg.Dir)
@@ -76,7 +76,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	keyWarnings, keysErr := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
 	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, keyWarnings)
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
-		cfg.Cluster = true // the log makes the server a member, so it would open the cluster port
+		cfg.Cluster = true // the write-ahead log is a member's, so the server would open the cluster port
 	}
 	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, netio.Check(cfg, machine.Memory()))
 	for _, w := range cfg.Warnings {

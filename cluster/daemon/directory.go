@@ -35,7 +35,8 @@ func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Di
 // server might otherwise never rewrite them.
 func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 	names := []string{datadir.Manifest, cfg.DBFilename + datadir.UsersSuffix}
-	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 { // otherwise the files may be the operator's
+	// Without a member's write-ahead log in the directory, files with these names may be the operator's own.
+	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 {
 		names = append(names, datadir.Users, datadir.Door)
 	}
 	for _, name := range names {
@@ -54,8 +55,9 @@ func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 	}
 }
 
-// enterVolume prepares a container's volume. If the server cannot write to it, the Compose image refuses to start. The
-// plain image only warns, because pods that never need an RDB file run that way.
+// enterVolume prepares a container's volume. If the server would store keys there but cannot write to it, the Compose
+// image refuses to start. The plain image only warns, because pods that never need their RDB file often run with an
+// unwritable directory.
 func enterVolume(cfg *config.Config) error {
 	if err := machine.TakeVolume(cfg); err != nil {
 		return err
@@ -74,10 +76,10 @@ func enterVolume(cfg *config.Config) error {
 	return nil
 }
 
-// claim locks the working directory until release is called. As with Redis, servers without a write-ahead log may share
-// a directory, and the second one gets a warning. A log would hide the other server's RDB file at its next startup, so
-// claim returns an error if this server has a log or is about to create one. If locking fails for any other reason,
-// claim does nothing.
+// lockDirectory locks the working directory until release is called. As with Redis, servers without a write-ahead log
+// may share a directory, and the second one gets a warning. If this server has a log or is about to create one, sharing
+// is an error, because the other server would load that log instead of its RDB file at its next startup. Any other
+// failure to lock the directory is ignored.
 func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
 	if cfg.InMemory() { // nodes with storage memory may share a directory

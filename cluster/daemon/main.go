@@ -15,10 +15,10 @@ import (
 	"duva/config"
 )
 
-// Exit statuses.
+// Exit statuses. A panic exits with 2, as in any Go program.
 const (
-	exitFailed  = 1 // could not start, an actor panicked, the health check failed, or a command returned an error
-	exitUsage   = 2 // invalid configuration; nothing was opened
+	exitFailed  = 1 // the server could not start or continue, or a tool such as --do or --healthcheck failed
+	exitUsage   = 2 // the configuration is invalid, --check found a problem, or --init refused to run
 	exitHurried = 3 // a repeated SIGINT interrupted the shutdown
 	exitPartial = 4 // --recover wrote its file, but slots are missing or files are corrupt
 )
@@ -51,8 +51,8 @@ func Main(line, env []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// isSettingsFile reports whether an argument refers to a file other than this program. A path to a missing file counts
-// too, because the server must not start without the password that the file may contain.
+// isSettingsFile reports whether an argument refers to a file other than this program. A missing file counts too if the
+// argument includes a directory, because the server must not start without the password that the file may contain.
 func isSettingsFile(arg string) bool {
 	file, err := os.Stat(arg)
 	if err != nil {
@@ -62,7 +62,7 @@ func isSettingsFile(arg string) bool {
 	return !file.IsDir() && !os.SameFile(file, program)
 }
 
-// run starts the node, waits for a signal or SHUTDOWN, and stops the node. It returns the exit status.
+// run loads the configuration, and then runs either the server or a tool such as --check. It returns the exit status.
 func run(args, env []string, stdout, stderr io.Writer) int {
 	files := config.Files{Read: os.ReadFile, Glob: filepath.Glob}
 	args = withContainerSettings(args, env, files)
@@ -127,7 +127,8 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	defer log.Close(logGrace)
-	// Package net/http writes to the standard logger, for example when a web service sends more data than it announced.
+	// Send the standard logger's output to the server log, at debug level. Package net/http writes there, for example
+	// when a web service sends more data than it announced.
 	slog.SetLogLoggerLevel(slog.LevelDebug)
 	slog.SetDefault(log.Logger)
 	for _, w := range cfg.Warnings {

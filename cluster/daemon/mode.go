@@ -30,9 +30,9 @@ func standalone(j *cluster.Journal) mode {
 	return mode{leave: func() {}, close: func() { j.Close("the process ends") }}
 }
 
-// start starts the server, either standalone (with or without a write-ahead log) or as a cluster member, if the
-// configuration or an existing log calls for that. stop is called with the reason if the process must exit later. See
-// process.crowded and netio.Peers.Exhausted for the last two parameters.
+// start starts the node. It is a cluster member if the configuration or an existing write-ahead log calls for that, and
+// otherwise standalone, with or without a log. stop is called with the reason if the process must exit later. See
+// process.sharedDirErr and netio.Peers.Exhausted for the last two parameters.
 func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), crowded error,
 	exhausted func() bool) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
@@ -77,7 +77,7 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		packets.Close()
 		return nil, end, fmt.Errorf("cannot open the sentinel-port: %w", err)
 	}
-	var processors cluster.Processors // if zero, the member sticks to the threads setting
+	var processors cluster.Processors // left zero if the threads setting fixes the number of processors
 	if cfg.Threads == 0 {
 		processors = machine.Processors()
 	}

@@ -39,7 +39,7 @@ type process struct {
 
 	nextSettings func() (*config.Config, error) // see node.Ports
 
-	crowded error // if another server uses the directory, the error for creating a log there
+	crowded error // set if another server uses the directory; any attempt to create a write-ahead log returns it
 
 	again    interrupts
 	now      func() time.Time
@@ -49,7 +49,7 @@ type process struct {
 	failed   chan error     // receives the error if the server cannot continue
 }
 
-// serve runs the server until a signal or SHUTDOWN, and returns the exit status.
+// serve runs the server until a signal, SHUTDOWN or a fatal error, and returns the exit status.
 func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.Logger, level *slog.LevelVar,
 	report func(error)) int {
 	p := &process{
@@ -85,7 +85,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	return p.stop(status)
 }
 
-// open opens the ports and starts the node. After an error no port is open.
+// open opens the ports and starts the node. After an error, the client and HTTP ports are closed.
 func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	if err := cluster.CheckLevel(p.cfg.Dir, disk); err != nil {
 		return err
@@ -109,7 +109,8 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		return listenError("cannot listen", err)
 	}
 	p.cfg.Port = listeners.Port()
-	// Enter the directory only after Listen has succeeded, because a Redis that still runs here would hold the port.
+	// Take over the directory's files only after Listen has succeeded. If Redis is still running here, it holds the
+	// port, so we fail before touching its files.
 	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil {
 		listeners.Close()
 		return err
@@ -156,7 +157,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	return nil
 }
 
-// ports returns everything that the node needs from the operating system.
+// ports returns the node's interface to the operating system.
 func (p *process) ports(disk vfs.Disk, level *slog.LevelVar, collector *machine.Collector) node.Ports {
 	return node.Ports{
 		Logger:    p.log,
@@ -175,7 +176,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar, collector *machine.
 		InBackground:      func(task func()) { go task() },
 		UnthrottledMemory: collector.UnthrottledMemory,
 
-		// Most tests have too few and too short values to get a dictionary otherwise.
+		// Tests set this variable because their values are usually too few and too short to train a dictionary.
 		CompressAll: p.cfg.Compression && os.Getenv("TEST_COMPRESS_ALL") != "",
 
 		Apply: func(c *config.Config) error {

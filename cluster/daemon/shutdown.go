@@ -15,9 +15,9 @@ const (
 )
 
 // wait blocks until it is time to stop, and returns the exit status. That is after a signal and the final save, after
-// SHUTDOWN, after a fatal error, or if the RDB file could not be loaded.
+// SHUTDOWN, a repeated SIGINT or a fatal error, or if the RDB file could not be loaded.
 func (p *process) wait() (status int) {
-	var saved chan bool // nil until the first signal
+	var saved chan bool // nil unless the final save is running
 	for {
 		select {
 		case err := <-p.loaded:
@@ -54,9 +54,9 @@ func (p *process) wait() (status int) {
 	}
 }
 
-// save writes the final RDB file, if the configuration requires one. If that fails, the server keeps running, as Redis
-// does. SHUTDOWN NOSAVE still stops it, and so does a signal after CONFIG SET save "". The final snapshots are taken
-// after the RDB file, in whatever time is left.
+// save writes the final RDB file, if the configuration requires one. If that fails, it returns false and the server
+// keeps running, as Redis does. SHUTDOWN NOSAVE still stops it, and so does a signal after CONFIG SET save "". After
+// the RDB file, save uses any time that is left to take snapshots, which speed up the next startup.
 func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
 	setting := n.Config().ShutdownOnSigterm
 	if s == syscall.SIGINT {
@@ -107,8 +107,8 @@ func (p *process) stop(status int) int {
 }
 
 // closeConnections lets the clients finish their commands. It stops waiting for them if a shard is busy, because a
-// script can occupy a connection's goroutine for seconds. Every acknowledged write is already in the write-ahead log or
-// the final RDB file.
+// script can occupy a connection's goroutine for seconds. Acknowledged writes that must persist are already in the
+// write-ahead log or the final RDB file.
 func (p *process) closeConnections() {
 	closed := make(chan struct{})
 	go func() {
