@@ -29,7 +29,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// cores fixes the number of actors per server, so that a server is as cheap on a large machine as on a small one.
+// cores is the number of cores that each server assumes, so that it is as cheap on a large machine as on a small one.
 const cores = 2
 
 // Server is a running server. It is safe for concurrent use.
@@ -119,7 +119,8 @@ func listen(cfg *config.Config, log *slog.Logger) (netio.Listeners, error) {
 	return append(ports, listeners...), nil
 }
 
-// checkSupported rejects settings that would have no effect, so that a test cannot pass without a feature it asked for.
+// checkSupported rejects the settings for features that this server does not provide, so that a test cannot pass
+// without a feature it asked for.
 func checkSupported(cfg *config.Config) error {
 	var what string
 	switch {
