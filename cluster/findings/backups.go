@@ -15,7 +15,7 @@ type Backups struct {
 	Took        time.Duration
 	Keys, Bytes int64
 
-	BeforeLoss string // if the number of keys has halved, the last backup before that
+	BeforeLoss string // the last backup taken before the number of keys fell by half or more, if any
 	Rival      string // a backup from another server or cluster that uses the same location, if any
 	Fault      string // the error from this node's last attempt, or "" if it succeeded
 	Failures   int64  // failed attempts since this node started
@@ -23,8 +23,8 @@ type Backups struct {
 	Restore Restore
 }
 
-// backupGrace is the time after startup during which a node may still be looking for the last backup or taking the
-// next.
+// backupGrace is the longest time after startup during which an overdue backup is not reported. The node may still be
+// looking for the last backup, or taking the next.
 const backupGrace = 5 * time.Minute
 
 func findFailedBackup(f *Facts, found func(string, string)) {

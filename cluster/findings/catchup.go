@@ -10,7 +10,7 @@ type CatchUp struct {
 	Shards   int
 	Entries  uint64        // entries that are committed but not yet applied here
 	Received uint64        // bytes received of the snapshots in flight
-	Bytes    uint64        // total size of those snapshots; unknown with storage memory
+	Bytes    uint64        // total size of those snapshots; 0 with --storage memory
 	Stalled  time.Duration // time since any of the replicas last made progress
 
 	Loaded, ToLoad int64 // bytes of snapshots loaded so far, and their total size

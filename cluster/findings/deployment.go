@@ -46,8 +46,8 @@ var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minu
 		}
 	}}
 
-// usersIgnored gives an operator time to edit all files, but fires immediately after a restart that was meant to apply
-// them.
+// usersIgnored waits a minute, so that an operator has time to edit the files on all nodes. Right after startup it
+// fires immediately, because the restart was probably meant to apply those files.
 var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minute,
 	certain: func(f *Facts) bool { return f.Now < time.Minute },
 	when: "a user that this node's configuration defines, or used to define, has differed from the cluster's since " +

@@ -1,6 +1,6 @@
 package findings
 
-// EmptiedEvent is the kind of event recorded when shards lose their keys in a cluster with storage memory.
+// EmptiedEvent is the kind of event recorded when shards lose their keys in a cluster with --storage memory.
 const EmptiedEvent = "emptied"
 
 func findEmptied(f *Facts, found func(string, string)) {

@@ -7,8 +7,8 @@ import (
 
 // Heaviest finds the keys with the largest total weights, in bounded memory. The zero value is ready to use.
 //
-// When it holds maxWeighed keys, it drops the lighter half. A total is therefore never too high, and it is exact for a
-// key that has always been in the heavier half.
+// When it holds maxWeighed keys, it drops the lighter half, so a total may be too low. It is exact for a key that has
+// never been dropped. Long keys that are equal after truncation share one total.
 type Heaviest struct {
 	weights []Weight
 	places  map[string]int // each key's index in weights
@@ -20,7 +20,7 @@ type Weight struct {
 	Sum int64
 }
 
-// These limits keep a Heaviest within 4 MB.
+// These limits keep the keys in a Heaviest within 4 MiB.
 const (
 	maxWeighed   = 4096
 	weighedBytes = 1024 // longer keys are truncated

@@ -9,10 +9,10 @@ type Repairs struct {
 	Outvoted string // the local replica differs from the majority and is waiting to be rebuilt
 	Disputed string // the replicas differ, and no majority agrees
 	Recent   string // the local replica was rebuilt in the last hour
-	Held     string // the local replica must be replaced, but cannot be set aside
-	Stranded string // the cluster may have forgotten the local replica
+	Held     string // the local replica must be replaced, but cannot be saved to the set-aside folder first
+	Stranded string // the cluster may have forgotten the local replica; only set along with SetAside
 
-	SetAside string // names of the files in dir that hold replicas that were set aside
+	SetAside string // names of the replica files in the set-aside folder of the data directory
 }
 
 // maxNameBytes limits the length of the list of file names in a finding. The rest is truncated.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxResident is the fraction of the machine's memory above which a server with too little RAM is at risk.
+// maxResident is the fraction of the machine's RAM that the process must use before machineTooSmall fires.
 const maxResident = 0.9
 
 var machineTooSmall = rule{id: "machine-too-small", severity: Warning, memory: true, rest: time.Minute,

@@ -11,7 +11,7 @@ type Saves struct {
 	Compressed bool          // the save-compressed setting
 	Logged     bool          // the server also has a write-ahead log
 	Took       time.Duration // duration of the last successful automatic save, or 0 if none
-	Idle       time.Duration // the longer of the gaps between saves before and after that one
+	Idle       time.Duration // the pause before that save, or the latest pause between saves if that is longer
 	Written    int64         // bytes that the running save has written so far
 }
 
@@ -37,8 +37,8 @@ var savesTooLarge = rule{id: "saves-too-large", severity: Warning, after: 10 * t
 		}
 	}}
 
-// dumpSize estimates the size of an RDB file. In the standard format, LZF saves about half as much as Duva's own
-// compression does in memory.
+// dumpSize estimates the size of an RDB file from the memory in use. Without save-compressed, the file uses LZF, which
+// saves only about half as much as Duva's own compression, so the other half is added back.
 func (f *Facts) dumpSize() float64 {
 	if f.Saves.Compressed {
 		return f.value(Memory)

@@ -2,7 +2,8 @@ package findings
 
 import "strings"
 
-// Zones describes how the replicas are spread over availability zones. It is zero if no member has a zone.
+// Zones describes how the replicas are spread over availability zones. Needed and Without are empty if no member has a
+// zone.
 type Zones struct {
 	Needed  []NeededZone
 	Without []string // addresses of the members that have no zone
