@@ -33,7 +33,8 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 			}
 			return to
 		}
-	case "json.mset": // Redis skips a value whose parent is missing. JSON.SET does too, but our JSON.MSET would fail.
+	// Redis skips a value whose parent is missing. Our JSON.SET does too, but our JSON.MSET would fail.
+	case "json.mset":
 		if len(args)%3 == 1 {
 			for triple := range slices.Chunk(args[1:], 3) {
 				to = append(to, command("JSON.SET", triple...))

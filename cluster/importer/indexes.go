@@ -9,9 +9,11 @@ import (
 	"duva/resp"
 )
 
-// appendIndexChange implements equivalent for the commands that create, alter and drop indexes. ok is false for any
-// other command. Redis replicates these commands under internal names, with a leading underscore if it has a cluster
-// coordinator. It replicates the keys that a drop deletes as separate DELs.
+// appendIndexChange implements the function equivalent for the commands that create, alter and drop indexes. Redis
+// replicates these commands under internal names, with a leading underscore if it has a cluster coordinator.
+//
+// ok is false for any other command, and for a drop that would also delete the indexed keys. Redis normally replicates
+// those deletions as separate DELs.
 func appendIndexChange(to [][][]byte, name string, args [][]byte) (_ [][][]byte, ok bool) {
 	keeps := len(args) == 3 && isAny(args[2], "_forcekeepdocs", "keepdocs")
 	switch strings.TrimPrefix(name, "_") {
@@ -41,8 +43,8 @@ func changesIndex(args [][]byte) bool {
 		indexset.IsEdit(args)
 }
 
-// repeatsEdit reports whether an error reply means that an index edit has already been applied. That happens because an
-// import reads the index definitions after the dump.
+// repeatsEdit reports whether an error reply means that an index edit has already been applied. An import reads the
+// index definitions after the dump, so they may already include edits from the replication stream.
 func repeatsEdit(args [][]byte, reply string) bool {
 	exists := strings.HasPrefix(reply, "ERR Duplicate field")
 	return indexset.IsEdit(args) && (exists || reply == string(indexset.ErrUnknownAlias))

@@ -31,8 +31,8 @@ func JSONPayload(text []byte) []byte {
 }
 
 // CopiedEarly records that a key was given the source's current value rather than the one in the dump. That value may
-// already include the next commands in the replication stream. So until PassedEarlyCopies, any command that uses the
-// key sets its keys aside to be copied again.
+// already include the next commands in the replication stream. So until PassedEarlyCopies is called, any command that
+// uses the key has all of its keys set aside, to be copied again.
 func (p *Plan) CopiedEarly(key Key) {
 	if p.early == nil {
 		p.early = map[uint64]struct{}{}
@@ -49,7 +49,7 @@ func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
 	if p.early == nil {
 		return nil
 	}
-	if cmd.Has(cache.Swaps) { // the copies may be from the wrong database
+	if cmd.Has(cache.Swaps) { // after a SWAPDB, the copies may have come from the wrong database
 		if p.recopy.batch != nil {
 			return p.CopiesFailed()
 		}

@@ -13,8 +13,8 @@ import (
 // A command runs here later than it ran on the source, by minutes if the dump is still loading. In that time a key may
 // expire here, even though it still existed on the source when the command ran, and may have been given a new deadline
 // there. So a Plan tracks each key's deadline, and sets aside the keys of a command that came too late, to be copied
-// from the source. Most of them soon no longer need a copy, because the source sends DEL for each key that expires
-// there.
+// from the source. Most of those copies turn out to be unnecessary, because the key expires on the source too, which
+// then sends DEL.
 
 const (
 	// clockMargin is how far, in milliseconds, another node's clock may be ahead of this one's.
@@ -57,7 +57,8 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 		for _, k := range keys {
 			p.replaced(k)
 		}
-	case slices.ContainsFunc(keys, doubtful): // the command may have given the other keys a wrong value too
+	// If one key may have expired or is set aside, the command may have given its other keys wrong values too.
+	case slices.ContainsFunc(keys, doubtful):
 		for _, k := range keys {
 			if err := p.putAside(Key{k.db, string(k.name)}, untilReplaced); err != nil {
 				return err
@@ -102,14 +103,15 @@ func overwrites(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Has(cache.Overwrites) || cmd.Name == "set" && (len(args) == 3 || isLifetime(args[3]))
 }
 
-// aboutValue reports whether an error reply means that the command had no effect because a key is missing or has an
-// unexpected value.
+// aboutValue reports whether an error reply has one of the codes that a missing key or an unexpected value causes. Such
+// a command has had no effect.
 func aboutValue(errMsg string) bool {
 	code, _, _ := strings.Cut(errMsg, " ")
 	return code == "ERR" || code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "BUSYKEY"
 }
 
-// replaced records that a key now has the same value as on the source, and no deadline.
+// replaced records that a command has overwritten or deleted a key. Its old deadlines no longer apply, and it needs no
+// copy if it was set aside only until it is replaced.
 func (p *Plan) replaced(k place) {
 	delete(p.deadlines[k.db], k.hash)
 	delete(p.deadlines[k.db], k.fields().hash)
@@ -184,7 +186,8 @@ func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline c
 			return 0, false
 		}
 		absolute = slices.ContainsFunc(args[4:], func(arg []byte) bool { return cache.Is(arg, "absttl") })
-	case cmd.Name == "set", cmd.Has(cache.MayRetime): // INCREX arrives as SET, and MSETEX has become SET
+	// INCREX and MSETEX do not get here: the source replicates the former as SET, and we translate the latter to SET.
+	case cmd.Name == "set", cmd.Has(cache.MayRetime):
 		if at = len(args) - 1; !cmd.AllowsArity(len(args)-2) || !isLifetime(args[at-1]) {
 			return 0, false
 		}

@@ -22,7 +22,9 @@ func (p *Plan) mayMissFields(cmd *cache.Command, args [][]byte, k place, now cac
 	if first, ok := p.deadlines[k.db][k.fields().hash]; !ok || first > now {
 		return false
 	}
-	_, expires := p.deadlines[k.db][k.hash] // if all fields expired here, the key's own deadline was lost too
+	// Setting fields is safe unless the key has a deadline. If all fields expired here, that deadline was lost with the
+	// key.
+	_, expires := p.deadlines[k.db][k.hash]
 	switch cmd.Name {
 	case "hdel":
 		return false

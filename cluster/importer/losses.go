@@ -9,14 +9,15 @@ import (
 	"duva/persist/rdb"
 )
 
-// maxLosses is the number of keys that Losses remembers. Further keys are reported and counted again on every write.
+// maxLosses is the maximum number of keys that Losses remembers. Further keys are reported and counted again on every
+// write.
 const maxLosses = 1 << 20
 
-// Losses decides whether to skip or reject the values that this server cannot store, and reports each key once. A nil
-// *Losses never skips a key. It is not safe for concurrent use.
+// Losses decides whether to skip or reject the values that this server cannot store, and reports the skipped keys. A
+// nil *Losses never skips a key. It is not safe for concurrent use.
 type Losses struct {
 	Skip   bool            // the skip-unknown-types setting
-	Report func(*rdb.Loss) // nil if an earlier pass has already reported them
+	Report func(*rdb.Loss) // called for each loss; nil if an earlier pass has already reported them
 
 	keys    map[Key]bool
 	skipped int64
@@ -56,8 +57,8 @@ func (l *Losses) mayMove(db int, args [][]byte) bool {
 		(l.keys[Key{db, string(args[1])}] || len(l.keys) == maxLosses)
 }
 
-// NewReader returns an RDB reader that decodes every value that this server can store, and returns the rest as
-// rdb.KindLoss events.
+// NewReader returns an RDB reader that decodes every value that this server can store. Any other value is returned as
+// an rdb.KindLoss event if the reader can skip it, and is an error otherwise.
 func NewReader(in io.Reader, size int64) *rdb.Reader { return rdb.NewReader(in, readerOptions(size)) }
 
 func readerOptions(size int64) rdb.Options {

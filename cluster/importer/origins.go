@@ -21,7 +21,7 @@ func (p *Plan) concernsOrigin(cmd *cache.Command, args [][]byte) bool {
 }
 
 // avoidOrigins skips the origin keys in a write, but preserves its effect on the other keys, either immediately or by
-// copying them later.
+// copying them later. A SWAPDB cannot be divided that way, and is reported as not applied.
 func (p *Plan) avoidOrigins(cmd *cache.Command, args [][]byte, to []Job) ([]Job, error) {
 	p.skipped++
 	if cmd.Has(cache.Swaps) {

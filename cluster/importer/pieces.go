@@ -15,7 +15,7 @@ const elementBytes = 80
 // Staging lets a Dump create large containers atomically, by building them in pieces under a temporary name.
 type Staging struct {
 	File    *io.SectionReader       // the Dump's file, from which these containers are read again
-	Above   int                     // containers up to this many bytes use a single RESTORE
+	Above   int                     // only containers larger than this many bytes are built in pieces
 	Longest int                     // the longest element that a command can add; longer ones need RESTORE
 	Name    func(key []byte) []byte // returns the temporary name
 
@@ -140,8 +140,8 @@ func (p *Pieces) note(e *rdb.Element) {
 	}
 }
 
-// suitsCommands reports whether ordinary commands can create the container, or only RESTORE can. Old versions of Redis
-// allow stream counters that XSETID rejects.
+// suitsCommands reports whether ordinary commands can create the container. If not, it needs RESTORE: either an element
+// is too long, or it is a stream from an old version of Redis with counters that XSETID rejects.
 func (p *Pieces) suitsCommands() bool {
 	if p.isStream() {
 		n := func(i int) uint64 { return rdb.Number(p.head, i) }

@@ -12,14 +12,14 @@ import (
 //	stream    ... applied |  commands that the copies may contain  | later commands ...
 //	                  NextCopies                           PassedEarlyCopies
 //
-// A command between the two calls that uses a copied key sets its keys aside again. A pass copies each key once, and
-// leaves such keys for the next pass.
+// If a command between the two calls uses a copied key, its keys are set aside again. A pass goes through the keys
+// once, and leaves those that are set aside again for the next pass.
 
-// copyBatch is the number of keys in a batch, and also the number that may be left for FINISH.
+// copyBatch is the maximum number of keys in a batch. It is also the number of keys that may be left for FINISH.
 const copyBatch = 2048
 
-// maxFutile is the number of futile passes after which the remaining keys are left for FINISH. A single one proves
-// nothing, because most late keys appear during the first pass.
+// maxFutile is the number of consecutive passes that may fail to halve the number of keys before the rest is left for
+// FINISH. A single such pass proves nothing, because most keys are set aside during the first pass.
 const maxFutile = 3
 
 // recopying is the state of the passes that copy the keys that are set aside.
@@ -28,7 +28,7 @@ type recopying struct {
 	batch  []Key // the batch being copied, until PassedEarlyCopies
 	began  int   // number of keys when the last pass began; 0 once that pass has been evaluated
 	futile int   // consecutive passes that did not halve the number of keys
-	floor  int   // start no pass for this many keys or fewer, because they return as fast as they are copied
+	floor  int   // start no pass for this many keys or fewer, because earlier passes could not reduce them
 }
 
 // NeedsCopies reports whether keys should be copied before FINISH, now or after PassedEarlyCopies.
@@ -89,7 +89,7 @@ func (p *Plan) NextCopies() []Key {
 func (p *Plan) CopiesFailed() error {
 	batch := p.recopy.batch
 	p.PassedEarlyCopies()
-	p.recopy.began = 0 // this pass says nothing about how fast keys return
+	p.recopy.began = 0 // don't evaluate this pass, because it says nothing about how fast keys are set aside
 	for _, key := range batch {
 		if err := p.putAside(key, untilRecopied); err != nil {
 			return err

@@ -40,7 +40,7 @@ const beforeDeadlines cache.Millis = 1
 
 // NewReplay returns a Replay with an empty keyspace. hashKey should be random.
 func NewReplay(databases int, hashKey [2]uint64, now cache.Millis) *Replay {
-	const shards = 16 // each owner can hold only two billion keys
+	const shards = 16 // one shard can hold only two billion keys
 	space := cache.NewKeyspace(cache.Layout{Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey}).All()
 	return &Replay{table: cache.NewTable(cache.Commands), space: space, libraries: map[string][]byte{}, now: now}
 }
@@ -201,7 +201,8 @@ func (r *Replay) run(db int, args [][]byte) error {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
 		errMsg := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err()
-		if errMsg != "" && !harmless(errMsg) && !cache.IsBloomFull(errMsg) { // Redis logs even a BF.ADD that it rejected
+		// Redis logs a BF.ADD even if it rejected the command because the filter was full.
+		if errMsg != "" && !harmless(errMsg) && !cache.IsBloomFull(errMsg) {
 			if name == "restore" && strings.HasSuffix(errMsg, rdb.ErrType.Error()) {
 				return r.lose(UnknownValue(Key{db, string(args[1])}), args)
 			}

@@ -23,7 +23,7 @@ func checkEnd(file io.ReaderAt, offset, size int64) error {
 	switch err := skipCommand(bufio.NewReader(io.NewSectionReader(file, offset, size-offset))); err {
 	case io.EOF:
 		return nil
-	case nil, errForm: // a complete command must be empty, or the parser would have returned it
+	case nil, errForm: // nil means an empty command, because the parser would have returned any other
 		return errDamaged(offset, errForm)
 	default:
 		return err

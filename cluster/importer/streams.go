@@ -27,7 +27,8 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 				n, exact = 3, string(args[1]) == "="
 			}
 			o.trim = append(o.trim, args[:n]...)
-		// a source replaces ~ with the exact result but keeps LIMIT, which requires ~
+		// A source replaces ~ with the exact result, but keeps LIMIT. We then drop LIMIT, because it is only valid with
+		// ~.
 		case len(args) > 1 && cache.Is(arg, "limit"):
 			if n = 2; !exact {
 				o.trim = append(o.trim, args[:n]...)
@@ -45,9 +46,9 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 	return o
 }
 
-// appendStreamChange implements equivalent for XADD and XTRIM. A source replicates an idempotent producer's message
-// with the ID that its entry was assigned, a combination that XADD does not accept from a client. If the ID is still *,
-// the message was a duplicate.
+// appendStreamChange implements the function equivalent for XADD and XTRIM. A source replicates an idempotent XADD
+// (IDMP or IDMPAUTO) with the ID that its entry was assigned. XADD does not accept that combination from a client, so
+// it becomes a plain XADD and an XIDMPRECORD. If the ID is still *, the message was a duplicate and is dropped.
 func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
 	key, o := args[1], parseStreamOptions(args[2:])
 	if o.producer == nil {
@@ -70,7 +71,7 @@ func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
 	return to
 }
 
-// harmless reports whether a command failed without losing anything. A stream here may still remember a message name
-// that the source had forgotten, because the servers' settings or clocks differ. It then still recognizes the message
-// as a duplicate.
+// harmless reports whether a command failed without losing anything. XIDMPRECORD fails if the stream here still
+// remembers a message name that the source had forgotten, because the servers' settings or clocks differ. The name is
+// recorded either way, so duplicates are still detected.
 func harmless(errMsg string) bool { return errMsg == cache.ErrOtherEntry }
