@@ -19,10 +19,11 @@ import (
 )
 
 // schedule holds each step's deadline, relative to the start. The steps are a survey of the keys' sizes, a search for
-// huge keys, and fetching the sampled values. At its deadline, a step ends with the results that it has.
+// huge keys, and fetching the sampled values. At its deadline, a step ends with the results that it has, except that a
+// minimum number of values is always fetched.
 type schedule struct {
 	survey      time.Duration
-	wholeSurvey time.Duration // replaces survey if all keys can be seen by then
+	wholeSurvey time.Duration // the survey's deadline if it is on track to see all keys by then
 	search      time.Duration
 	fetch       time.Duration
 }
