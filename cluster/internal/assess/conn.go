@@ -42,8 +42,8 @@ func (c *conn) queue(args ...string) {
 	c.queued++
 }
 
-// flush sends the pipeline and returns its replies. An error reply is included among them only if it concerns a single
-// key. Any other one is returned as an error.
+// flush sends the pipeline and returns its replies. Error replies that concern a single key are returned like other
+// replies. Any other error reply makes flush fail.
 func (c *conn) flush() ([]resp.Value, error) {
 	replies := make([]resp.Value, c.queued)
 	if len(replies) == 0 {
@@ -91,8 +91,9 @@ func (c *conn) exchange() ([]byte, error) {
 	return answer, nil
 }
 
-// pauseEnd returns when the pause after a pipeline ends. The pause is as long as the pipeline took. Timers are too
-// coarse for pauses below a millisecond, so the time by which the pipeline began after it was due is deducted.
+// pauseEnd returns the end of the pause that follows a pipeline. The pause is as long as the pipeline took. Timers are
+// too coarse for pauses below a millisecond, so if the previous pause overran its due time, this one is shortened by
+// the excess, up to maxCredit.
 func pauseEnd(due, began, ended time.Time) time.Time {
 	return ended.Add(ended.Sub(began) - min(began.Sub(due), maxCredit))
 }

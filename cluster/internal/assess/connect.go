@@ -87,7 +87,7 @@ func (s *server) connect(text, password string) (err error) {
 	return nil
 }
 
-// logIn makes the first connection, and stores the credentials that worked in s.url.
+// logIn makes the first connection. It leaves the accepted credentials in s.url for later connections.
 func (s *server) logIn(password string) (c *conn, info estimate.Info, err error) {
 	for _, login := range logins(s.url.User, password) {
 		s.url.User = login
@@ -114,8 +114,8 @@ func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
 	if password != "" && password != word {
 		return []*url.Userinfo{asUser}
 	}
-	// redis-cli treats a single word as the password, but it could also be a user without one. Try it as a password
-	// first, because ACL LOG shows the user name of a failed login.
+	// A URL such as redis://word@host is ambiguous: redis-cli treats the word as a password, but it could also be a
+	// user name. Try it as a password first. Sent as a user name, a password would end up in ACL LOG.
 	return []*url.Userinfo{url.UserPassword("", word), asUser}
 }
 
@@ -123,7 +123,8 @@ func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
 // CONFIG in any way, even by closing the connection.
 func (s *server) readSettings() {
 	s.source.Settings = estimate.Info{}
-	// Send the first name alone, so that a refusal happens only once. A pattern would also fetch the passwords.
+	// Ask for one setting first, so that a server that refuses CONFIG has to do so only once. Ask for each setting by
+	// name, because a pattern would also fetch the passwords.
 	for _, names := range [][]string{{"save"}, estimate.SettingNames()} {
 		for _, name := range names {
 			s.conns[0].queue("CONFIG", "GET", name)
@@ -140,8 +141,8 @@ func (s *server) readSettings() {
 	}
 }
 
-// mergeIfForwarding switches to reading a single node if the source is a Duva cluster with `redirect forward`. In such
-// a cluster, INFO counts only the node's own keys, while DBSIZE and SCAN cover all nodes.
+// mergeIfForwarding makes sure that each database is read through only one node if the source is a Duva cluster with
+// `redirect forward`. In such a cluster, INFO counts only the node's own keys, while DBSIZE and SCAN cover all nodes.
 func (s *server) mergeIfForwarding() error {
 	var shown int64
 	for _, db := range s.databases {
@@ -160,8 +161,9 @@ func (s *server) mergeIfForwarding() error {
 	return nil
 }
 
-// chooseNodes picks one address per shard from a CLUSTER SLOTS reply, which came from the node at address asked. A user
-// who specifies a replica wants to spare the masters, so atReplicas picks a replica wherever there is one.
+// chooseNodes picks one address per shard from a CLUSTER SLOTS reply. asked is the address of the node that replied. If
+// preferReplicas is set, it picks a replica wherever there is one, because a user who specifies a replica wants to keep
+// the load off the masters.
 func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []string) {
 	askedHost, _, _ := net.SplitHostPort(asked)
 	masters := map[string]bool{}

@@ -11,8 +11,8 @@
 //
 // # Design
 //
-// One short pipeline is in flight at a time, and each is followed by a pause of the same duration. A fixed number of
-// commands per second would be too slow for an idle server and too fast for a busy one.
+// One short pipeline is in flight at a time. After each, its node is left alone for as long as the pipeline took. A
+// fixed number of commands per second would be too slow for an idle server and too fast for a busy one.
 //
 // A script could query sizes faster, but a read-only user may not be allowed to run one. MEMORY USAGE is required,
 // because it is the only way to recognize a huge value before fetching it.

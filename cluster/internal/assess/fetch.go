@@ -9,14 +9,15 @@ import (
 const (
 	// pipelineBytes is roughly the total size of the values that one pipeline fetches, unless a single value is larger.
 	pipelineBytes = 64 << 10
-	// exactSamples makes MEMORY USAGE visit every element of a container that is small enough to be read whole.
+	// exactSamples is the SAMPLES argument of MEMORY USAGE for a sampled key. It is high enough to give a nearly exact
+	// size for any container that is small enough to be read whole.
 	exactSamples = "32768"
-	// minKeys keys are read regardless of the time limit, because fewer are not enough to train a dictionary.
+	// minKeys is the number of keys that are read even after the time limit. Fewer could not train a dictionary.
 	minKeys = 5000
 )
 
-// fetchSample reads the sampled values, as far as time and memory allow. Values may be larger than the survey found,
-// for example on a server that compresses them.
+// fetchSample reads the sampled values, as far as time and memory allow. It counts the bytes as they arrive, because
+// values may be larger than their surveyed sizes, for example on a server that compresses them.
 func (s *server) fetchSample() error {
 	keys := s.survey.Sample()
 	done, bytes := 0, 0

@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// partElements limits the number of elements that one command requests.
+// partElements limits the number of elements per command. Only HKEYS may return more; see parts.hash.
 const partElements = 1000
 
 // hugeTypes maps each type to its length command and to the function that reads parts of it.
@@ -33,13 +33,13 @@ type parts struct {
 	length int64 // length of the whole value
 
 	steps, count int64 // the number of commands, and the elements per command
-	room         int64 // remaining bytes; reading stops early if the elements are much longer than average
+	room         int64 // ends the reading early if the elements are much longer than average
 
 	builder estimate.Builder
 	members map[string]bool
 }
 
-// readHuge describes a huge value without fetching all of it. It returns nil if the key no longer exists.
+// readHuge samples a value that is larger than estimate.WholeBytes. It returns nil if the key no longer exists.
 func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 	kind, known := hugeTypes[k.Type]
 	if !known {
@@ -50,7 +50,9 @@ func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 		return nil, err
 	}
 	mean := max(k.Memory/length.Int, 1)
-	uneven := k.Memory > 2*k.Size || k.Size > 2*k.Memory // the two estimates sampled different elements
+	// Size and Memory come from MEMORY USAGE calls that sampled different numbers of elements. If they are far apart,
+	// the elements vary widely in size.
+	uneven := k.Memory > 2*k.Size || k.Size > 2*k.Memory
 	tellsLengths := k.Type == "string" || k.Type == "hash"
 	if !tellsLengths && (mean > estimate.LongestString || uneven && mean > pipelineBytes/16) {
 		return estimate.Unread(k), nil // any command might return a huge element

@@ -22,7 +22,7 @@ func newProgress(out io.Writer) *progress {
 	return &progress{out: io.Discard}
 }
 
-// show displays a step and its percentage. all is 0 if the total is unknown.
+// show displays a step and its percentage. total is 0 if it is unknown.
 func (p *progress) show(step string, done, all int64) {
 	if all > 0 {
 		step = fmt.Sprintf("%s: %d%%", step, min(100*done/all, 100))

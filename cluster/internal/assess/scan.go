@@ -51,8 +51,8 @@ func (db *database) scan(kind string) ([]resp.Value, error) {
 	return reply.List[1].List, nil
 }
 
-// describe queries the types and sizes of keys, and calls visit for those that still exist. Neither TYPE nor MEMORY
-// USAGE changes a key's idle time.
+// describe queries the types and sizes of keys, and calls visit for those that still exist. It returns the number of
+// keys for which the server replied with an error. Neither TYPE nor MEMORY USAGE changes a key's idle time.
 func (db *database) describe(names []resp.Value, visit func(estimate.Key)) (refused int, err error) {
 	for batch := range slices.Chunk(names, pipelineKeys) {
 		for _, name := range batch {
@@ -111,16 +111,16 @@ func (s *server) surveyKeys() error {
 	return nil
 }
 
-// surveyGoesOn reports whether the survey has time left, or is on course to see all keys, which would make the search
-// unnecessary.
+// surveyGoesOn reports whether the survey has time left, or is on course to see all keys, which would make
+// searchHugeKeys unnecessary.
 func (s *server) surveyGoesOn() bool {
 	passed := time.Since(s.began)
 	seen := min(1, float64(s.survey.Seen())/float64(s.source.Keys()))
 	return passed < s.times.survey || passed.Seconds() < seen*s.times.wholeSurvey.Seconds()
 }
 
-// searchHugeKeys looks for huge keys among those that the survey did not reach, for as long as some memory is
-// unaccounted for. Each pass skips fewer keys than the previous one, and is therefore slower.
+// searchHugeKeys looks for huge keys among those that the survey did not reach. It makes up to three passes: over the
+// keys of one rare type, over keys with unusual names, and over all keys. The slowest pass comes last.
 func (s *server) searchHugeKeys() error {
 	anyName := func([]byte) bool { return true }
 	if kind := s.survey.SearchType(); kind != "" {
@@ -128,7 +128,8 @@ func (s *server) searchHugeKeys() error {
 			return err
 		}
 	}
-	// MEMORY USAGE overstates some keys, such as shared integers in Redis 7, which could mask huge ones.
+	// MEMORY USAGE overstates some keys, such as shared integers in Redis 7, so the sizes can add up even though huge
+	// keys are missing. Without INFO keysizes to rule that out, run the second pass regardless.
 	inDoubt := func() bool { return !s.source.HasKeysizes() || s.survey.WantsSearch() }
 	if err := s.searchPass("", s.survey.Unusual, inDoubt); err != nil {
 		return err
@@ -136,7 +137,8 @@ func (s *server) searchHugeKeys() error {
 	return s.searchPass("", anyName, s.survey.WantsSearch)
 }
 
-// searchPass resumes the scan where the survey stopped, and describes the keys of type kind whose names satisfy wanted.
+// searchPass resumes the scan where the survey stopped, and describes the keys whose names pass the wanted filter. kind
+// restricts the scan to one type, unless it is "". The pass ends early if needed returns false or time runs out.
 func (s *server) searchPass(kind string, wanted func(name []byte) bool, needed func() bool) error {
 	var scans []*database // copies, so that the next pass starts at the same cursor
 	for _, db := range s.unfinished() {
