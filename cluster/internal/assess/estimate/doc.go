@@ -22,6 +22,7 @@
 //	estimate.go   extrapolates to all keys
 //	prefixes.go   the report's rows
 //	obstacles.go  incompatibilities
+//	settings.go   the Redis settings to keep or mention
 //	plan.go       the recommended settings, RAM and disk
 //	report.go     the report's text
 //

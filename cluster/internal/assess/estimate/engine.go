@@ -95,8 +95,7 @@ func (e *engine) prefixes() (names []string) {
 	return names
 }
 
-// tableBytes returns the size of the hash table for a database with the given number of keys, of which expiring have a
-// TTL.
+// tableBytes returns the size of the hash table for a database, given the number of keys and how many of them expire.
 //
 // All pages of a table split at about the same time, so the load factor repeats each time the number of keys doubles. A
 // model with a half, a quarter or an eighth of the keys therefore has the same bytes per key.
@@ -109,7 +108,7 @@ func tableBytes(keys, expiring int64) float64 {
 	e := newEngine(1)
 	var items cache.Items
 	var name []byte
-	var sizes [2]int // taking the difference removes the fixed overhead
+	var sizes [2]int // the table's size after each half of the keys; the difference excludes the fixed overhead
 	for half := range int64(len(sizes)) {
 		for i := range modelled {
 			var deadline cache.Millis

@@ -15,13 +15,13 @@ type Result struct {
 	rows   []*row
 
 	total  size
-	margin float64 // margin of error of total.packed, excluding guesses
+	margin float64 // margin of error of total.packed, excluding the guessed part
 
 	sampledKeys, sampledBytes, vanished int
 
 	unread  float64 // source memory in values that were not read; included in total as is
 	missing float64 // source memory in keys that were not seen
-	guessed size    // the guess for missing that total includes
+	guessed size    // estimated size in Duva of the keys that were not seen; included in total
 	stray   float64 // source memory that no key accounts for; not included in total
 }
 
@@ -46,9 +46,10 @@ type pick struct {
 }
 
 const (
-	// A dictionary contains pieces of its training values, so those compress better than values outside the sample. One
-	// in heldOutPart small keys is therefore held out from training, and only those are counted. Keys above
-	// heldOutBytes are too few for that, and a dictionary contains too little of them to matter.
+	// A dictionary contains pieces of its training values, so those compress better than values outside the sample. Of
+	// the randomly chosen keys of up to heldOutBytes, one in heldOutPart is therefore held out from training, and
+	// represents the rest in the estimate. Larger keys are too few for that, and a dictionary contains too little of
+	// them to matter.
 	heldOutPart  = 3
 	heldOutBytes = 16 << 10
 
@@ -60,7 +61,8 @@ const (
 	fixedError = 256 << 10
 	// partError is an extra allowance for containers that were only partly read.
 	partError = 0.05
-	// If the sample has at least likeHuge huge keys, the missing ones are assumed to resemble them.
+	// minHugeSample is the number of huge keys (see Survey.hugeFrom) that the sample needs before unseen keys can be
+	// assumed to resemble them.
 	likeHuge = 3
 )
 
@@ -99,7 +101,8 @@ func (r *Result) completeRows(tables float64) {
 		row.memory += float64(source.tables) * share
 		memory += row.memory
 	}
-	// MEMORY USAGE counts a shared value once for each key that refers to it.
+	// The rows can add up to more than the source uses, because MEMORY USAGE counts a shared value once for each key
+	// that refers to it. If so, scale them down.
 	if actual := float64(source.data + source.tables); source.data > 0 && memory > float64(source.used) {
 		for _, row := range r.rows {
 			row.memory *= actual / memory
@@ -118,7 +121,7 @@ func (r *Result) weigh() {
 			p.weight *= k.DB.scale()
 		}
 		id := k.identity()
-		if known[id] { // SCAN may return a key twice
+		if known[id] { // SCAN may return a key twice; give the duplicate an empty value
 			k.Value = &Value{scale: 1}
 		}
 		known[id] = true
@@ -167,8 +170,8 @@ func (r *Result) calibrate() {
 func (p *pick) surveyed() float64 { return p.weight * float64(p.Size) }
 
 // replaceVanished gives the weight of keys that have disappeared to the remaining ones, because a live server will have
-// gained new keys in the meantime. That does not work for a huge key, or if most keys have disappeared, so those count
-// as unread.
+// gained new keys in the meantime. That does not work for a huge key, or if at most a quarter of the bytes remain. In
+// those cases, the keys that have disappeared count as unread.
 func (r *Result) replaceVanished() {
 	var all, left float64
 	for _, p := range r.picks {
@@ -211,8 +214,8 @@ func (r *Result) measureRaw() (prefixes []string, err error) {
 }
 
 // measurePacked measures the picks with compression. Types do not share dictionaries, so each type gets its own engine.
-// The parts of huge lists also get one, because they are far smaller than in the source and training might overlook
-// them.
+// Partly read lists get a separate one too. They are far smaller in the sample than in the source, so training might
+// overlook them among the other lists.
 func (r *Result) measurePacked() error {
 	type group struct {
 		kind string

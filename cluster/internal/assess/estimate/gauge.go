@@ -3,14 +3,15 @@ package estimate
 import "duva/persist/rdb"
 
 // minSample is the smallest sample, in bytes, that trains dictionaries about as well as a server does. It is also large
-// enough for the part of a huge list.
+// enough for the part that is sampled from a huge list.
 const minSample = 2 * maxPart
 
 // Gauge estimates the memory for keys of an RDB file from inside a running server, which has less memory to spare than
 // --assess.
 type Gauge struct{ file fileSurvey }
 
-// NewGauge returns a Gauge whose sample uses about sampleBytes. MinCompressed needs twice that much memory.
+// NewGauge returns a Gauge whose sample uses about sampleBytes, clamped to between minSample and SampleBytes.
+// MinCompressed needs twice that much memory.
 func NewGauge(sampleBytes int64) *Gauge {
 	s := NewSurvey(new(Source))
 	s.sample.room = min(max(sampleBytes, minSample), SampleBytes)

@@ -10,11 +10,11 @@ import (
 )
 
 var (
-	// These commands are in the command table, but return an error.
+	// These commands are in the command table, but return an error: always, or under an LHD eviction policy.
 	refusedCommands = []string{"failover"}
 	refusedByLHD    = []string{"object|idletime", "object|freq"}
 
-	// Duva does not support these commands either, but applications rarely send them.
+	// Duva does not support these commands, but they usually come from tools rather than applications.
 	topologyCommands = []string{"replicaof", "slaveof", "migrate", "restore-asking", "cluster|setslot"}
 	// Strings built with these commands stay uncompressed.
 	buildingCommands = []string{"append", "setrange", "setbit", "bitfield"}
@@ -88,7 +88,8 @@ func (s *Source) unsupportedModules() (names []string) {
 	return names
 }
 
-// keysAbove returns the estimated number of keys with a string or element longer than bytes.
+// keysAbove returns the estimated number of keys with a string or element that exceeds the given length, which must be
+// at least LongestString.
 func (r *Result) keysAbove(bytes int64) (keys float64) {
 	for _, p := range r.picks {
 		if p.Value.longest > bytes {

@@ -14,7 +14,7 @@ import (
 // plan is the recommended server for the keys, following "Capacity planning" in .docs/deploy.md. Sizes are in bytes.
 type plan struct {
 	flags           []string // quoted for a shell
-	leftOut         []string // the source's non-default settings that flags omits
+	leftOut         []string // the source's non-default settings that are not carried over
 	keys, room      float64  // the estimate's upper bound, and a suitable maxmemory for it
 	replicated      bool
 	ram             float64
@@ -32,8 +32,8 @@ const (
 	passwordFile     = "password.txt"
 )
 
-// plan keeps the source's memory limit, eviction policy and durability, because applications rely on them. The keys at
-// one moment do not show what limit is needed at peak times.
+// plan returns the recommended server. It keeps the source's memory limit, eviction policy and durability, because
+// applications rely on them. The current keys do not show how much memory is needed at peak times.
 func (r *Result) plan(cores int) plan {
 	source := r.survey.source
 	p := plan{keys: r.total.raw, replicated: source.hasReplicas && !source.cluster}
@@ -70,7 +70,9 @@ func (r *Result) plan(cores int) plan {
 	p.limit = float64(cfg.MaxMemory)
 	if !known || save != "" {
 		p.dump = p.limit
-		if cfg.Compression { // LZF saves about half as much as the dictionaries do in memory
+		// The file is larger than the keys in memory, because it uses LZF instead of dictionaries. Assume a size
+		// halfway between compressed and uncompressed.
+		if cfg.Compression {
 			p.dump *= (1 + r.total.raw/r.total.packed) / 2
 		}
 	}

@@ -2,8 +2,8 @@ package estimate
 
 import "slices"
 
-// A partial survey misses most huge keys, but INFO memory includes them. This file compares the two, and guides a
-// search of the remaining keys that is cheaper than querying the size of each.
+// A partial survey misses most huge keys, but INFO memory includes them. This file compares the surveyed sizes with
+// INFO. It also guides the search for the missing huge keys, so that it need not query the size of every remaining key.
 
 // gap returns how many bytes of the source's data the survey does not account for. It may be negative.
 func (s *Survey) gap() float64 {
@@ -32,7 +32,7 @@ func (s *Survey) missingTypes() []string {
 	})
 }
 
-// announced returns the number of keys of a type that are at least bytes in size, according to INFO keysizes.
+// reportedKeys returns the number of keys of a type that have at least the given size, according to INFO keysizes.
 func (s *Survey) announced(kind string, bytes int64) (keys int64) {
 	for _, b := range s.source.bins {
 		if b.kind == kind && b.minBytes >= bytes {
@@ -52,7 +52,8 @@ func (s *Survey) SearchType() string {
 	return ""
 }
 
-// Unusual reports whether few of the known keys have a similar name, as with a queue among cached rows.
+// Unusual reports whether fewer than usualNames keys with a similar name have been seen. Such a key is more likely to
+// be huge: a single job queue among many cached rows, for example.
 func (s *Survey) Unusual(name []byte) bool { return s.names[shapeOf(name)] < usualNames }
 
 // missing returns the part of gap that is probably in keys that the survey could not see.
@@ -70,7 +71,7 @@ func (s *Survey) missing(gap float64) float64 {
 	return min(gap, max(0, expected-s.hugeBytes))
 }
 
-// nameShapes counts key names by shape, saturating at usualNames. A collision only makes the search skip a key.
+// nameShapes counts key names by shapeOf, saturating at usualNames. A collision only makes a name look more common.
 type nameShapes [1 << 16]uint16
 
 const usualNames = 1000

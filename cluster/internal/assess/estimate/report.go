@@ -215,8 +215,8 @@ func (r *Result) memoryAdvice(p plan) []string {
 	return lines
 }
 
-// saveAdvice lists two alternatives to a large RDB file. The recommended command includes neither, because the first
-// loses the keys on a restart, and the second complicates a rollback.
+// saveAdvice suggests alternatives to a large RDB file. The recommended command includes neither of them, because
+// --save "" can lose the keys on a restart, and --save-compressed complicates a rollback.
 func (r *Result) saveAdvice(p plan) []string {
 	if p.dump < largeDump || p.replicated {
 		return nil

@@ -17,12 +17,12 @@ const (
 	// WholeBytes is the size of the largest key that is read whole. Duva compresses strings and hashes of up to
 	// LongestString bytes, and the Redis allocator adds up to 25%.
 	WholeBytes = LongestString*5/4 + 4096
-	// LongestString is the length of the longest string or element that is read. Duva does not compress longer ones, so
-	// only their length matters.
+	// LongestString is the length of the longest string or element that Duva compresses. For a longer one, only the
+	// length matters, so it need not be read.
 	LongestString = 1 << 20
 
-	// Bounds on the total bytes read from a larger container. With maxPart, a single list is enough to get a full-size
-	// dictionary.
+	// These are the bounds on ReadBytes for a container larger than WholeBytes. maxPart bytes of a single list are
+	// enough to train a full-size dictionary.
 	minPart, maxPart = 512 << 10, 4 << 20
 )
 
@@ -75,7 +75,8 @@ type sample struct {
 // newSample uses a fixed seed, so that a file always gets the same report.
 func newSample() sample { return sample{room: SampleBytes, random: rand.New(rand.NewPCG(1, 2))} }
 
-// offer adds a key if its priority is high enough. It returns the sample's copy of the key, or nil if it was not added.
+// offer adds a key if its priority is high enough, and then drops keys, possibly this one, until the sample fits. It
+// returns the sample's copy of the key, or nil if it was not added.
 func (s *sample) offer(k Key) *Key {
 	k.priority = k.importance() / (1 - s.random.Float64())
 	if k.priority <= s.threshold {

@@ -18,9 +18,9 @@ type Source struct {
 	product  string
 	nodes    int   // 0 for a file
 	used     int64 // used_memory, or 0 if unknown
-	tables   int64 // the part of used in hash tables
-	data     int64 // the part of used that MEMORY USAGE should account for; 0 if unknown
-	overhead int64 // the part of used that belongs to no key
+	tables   int64 // the estimated part of used_memory in hash tables
+	data     int64 // the part of used_memory that MEMORY USAGE should account for; 0 if unknown
+	overhead int64 // the part of used_memory that belongs to no key
 	limit    int64 // maxmemory, or 0 if there is no limit
 	peak     int64 // used_memory_peak
 
@@ -46,7 +46,7 @@ type Database struct {
 	// The sum of the sizes of the seen keys that are not huge, and the sum of their squares.
 	bytes, squares   float64
 	hugeBytes        float64 // total size of the seen keys that are huge
-	unsupportedBytes float64 // the part of bytes that Duva cannot store
+	unsupportedBytes float64 // the part of the bytes field that Duva cannot store
 }
 
 // scale returns the number of keys that each seen key represents. That includes keys that disappeared before the survey

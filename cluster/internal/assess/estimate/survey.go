@@ -34,20 +34,20 @@ type Survey struct {
 	sample sample
 	names  nameShapes
 
-	// A key of at least hugeFrom bytes represents only itself. The survey finds such keys by luck, so extrapolating
-	// from them would be far off.
+	// A key of at least hugeFrom bytes is called huge. It represents only itself, because the survey finds such keys by
+	// luck, and extrapolating from them would be far off.
 	hugeFrom             int64
 	hugeKeys             map[string]int64 // by type
 	hugeBytes            float64
 	hugeUnsupportedBytes float64           // the part of hugeBytes that Duva cannot store
-	found                map[identity]bool // huge keys from the search; a source can hold at most hugePart of them
+	found                map[identity]bool // huge keys passed to AddFound; a source can hold at most hugePart of them
 
 	unsupported map[string]int64 // the number of keys that Duva cannot store, by reason
 	refused     int64            // the keys that the server did not let us read
 }
 
 const (
-	hugePart = 2000 // a key is huge if it uses at least 1/hugePart of the source's memory
+	hugePart = 2000 // a huge key uses at least 1/hugePart of the source's memory, and at least minHuge bytes
 	minHuge  = 128 << 10
 
 	// maxReasons limits the size of Survey.unsupported. Keys with further reasons are counted together.
@@ -89,8 +89,8 @@ func (s *Survey) add(k Key) *Key {
 	return s.sample.offer(k)
 }
 
-// AddFound adds a key that the search found among those that the survey did not see. Only a huge key counts, because
-// the surveyed keys already represent the others. The search may find the same key several times.
+// AddFound adds a key that the caller found while searching for huge keys that the survey missed. Only a huge key
+// counts, because the surveyed keys already represent the others. The same key may be added several times.
 func (s *Survey) AddFound(k Key) {
 	if !s.isHuge(&k) {
 		s.names.add(k.Name)

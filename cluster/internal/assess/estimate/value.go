@@ -50,7 +50,7 @@ func FromPayload(k *Key, payload []byte) *Value {
 	return v
 }
 
-// FromEntries returns the Value for a stream with length entries, given some of them in the format of XRANGE.
+// FromEntries returns the Value for a stream of the given length, from some of its entries in the format of XRANGE.
 func FromEntries(k *Key, entries []resp.Value, length int64) *Value {
 	e := newEngine(1)
 	for _, entry := range entries {
@@ -89,17 +89,18 @@ func (v *Value) extend(k *Key, elements, length int64) {
 	}
 }
 
-// Builder collects a container's elements. Beyond maxPart, it keeps only evenly spaced runs of them. It keeps runs
-// rather than single elements because Duva compresses adjacent list elements together.
+// Builder collects a container's elements. Of a large container, it keeps only evenly spaced runs of adjacent elements,
+// or the first runs if it is a stream. It keeps runs rather than single elements because Duva compresses adjacent list
+// elements together.
 type Builder struct {
 	kind    rdb.Type
-	runs    []run // every stride-th run
+	runs    []run // the runs that are kept: every stride-th one, except for a stream
 	stride  int
 	current run
 	ended   int // the number of runs before current
 
 	elements      int64
-	bytes, kept   int64 // bytes of all elements that are not long, and of those kept in runs
+	bytes, kept   int64 // total size of the elements passed to Add, and of those in runs
 	long, longest int64
 }
 
@@ -142,7 +143,7 @@ func (b *Builder) AddLong(length int64) {
 }
 
 func (b *Builder) endRun() {
-	// A stream's parts refer to earlier ones, so none can be kept after a gap.
+	// A stream's elements refer to earlier ones, so none can be kept after a gap.
 	afterGap := b.kind.Shape() == rdb.Stream && b.stride > 1
 	if b.ended%b.stride == 0 && !afterGap {
 		b.runs = append(b.runs, b.current)
@@ -175,7 +176,7 @@ func (b *Builder) thin(limit int64) {
 	}
 }
 
-// Part returns the Value for a container with length elements, of which the added ones are a sample.
+// Part returns the Value for a container of the given length, treating the added elements as a sample of it.
 func (b *Builder) Part(k *Key, length int64) *Value {
 	if b.elements == 0 {
 		return Unread(k)
@@ -190,7 +191,9 @@ func (b *Builder) container(k *Key) *Value {
 		b.endRun()
 	}
 	if b.bytes+b.long > WholeBytes {
-		b.thin(k.ReadBytes() * 3 / 2) // thinning may leave only half of this
+		// thin works by halving, so it may keep only half of its limit. Set the limit above ReadBytes to make up for
+		// that.
+		b.thin(k.ReadBytes() * 3 / 2)
 	}
 	v := &Value{scale: 1, long: float64(b.long), longest: b.longest, part: b.kept < b.bytes+b.long}
 	if b.kept == 0 {
