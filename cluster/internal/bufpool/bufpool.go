@@ -91,5 +91,5 @@ func scrub(b []byte) {
 	}
 }
 
-// Scrub makes Free zero all slices from now on, so that simulations detect use after free.
+// Scrub makes Free zero the slices that it recycles from now on, so that simulations detect use after free.
 func Scrub() { scrubbing.Store(true) }

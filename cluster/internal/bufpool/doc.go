@@ -3,7 +3,7 @@
 //
 // A slice has one owner at a time, and only the owner may free it. Freeing is optional, because the garbage collector
 // reclaims any slice that isn't freed. Only the common path frees; rejected, duplicate and truncated entries are simply
-// dropped.
+// dropped. A log entry, for example, changes hands as follows:
 //
 //	the proposer encodes an entry, or a receiver copies it from a frame    Make, Own
 //	the Raft log owns it                                                   peers and the disk get copies
@@ -26,7 +26,7 @@
 //	  entry to a follower         0       0          1    per follower; what the socket doesn't accept is copied
 //	a follower
 //	  socket to frame             0       1          1
-//	  frame to entry              1       1          0    also covers the time spent in the leader's memory
+//	  frame to entry              1       1          0    the checksum also detects corruption on the leader
 //	a node with a log
 //	  entry to flush              1       0          1
 //

@@ -19,8 +19,8 @@ type shelf struct {
 	mu     sync.Mutex
 	lists  [bulk.RecycledBytes/stepBytes + 1][][]byte // one stack per capacity
 	bytes  int
-	limit  int // limit on bytes; at the limit, a new slice displaces others
-	unused int // the low-water mark of bytes since the last Trim
+	limit  int // the maximum for the bytes field; at the limit, a new slice displaces others
+	unused int // the minimum of the bytes field since the last Trim
 	hand   int // the list that shrink last dropped a slice from
 }
 
