@@ -9,7 +9,8 @@ import (
 // can be shared without copying.
 const RecycledBytes = 4 << 20
 
-// ShortBytes replaces RecycledBytes for users of packages peer and replica that don't opt in to the higher limit.
+// ShortBytes is the limit that applies instead of RecycledBytes unless peer.Input.Long or replica.Options.RecyclesLong
+// is set.
 const ShortBytes = 256 << 10
 
 const (
@@ -56,8 +57,9 @@ func Clone(b []byte) []byte {
 	return c
 }
 
-// Make is like make([]byte, length, capacity), for a caller that cannot copy in steps. It touches the pages beyond the
-// first stepBytes up front, because page faults account for more than half the time of a copy.
+// Make is like make([]byte, length, capacity), for a caller that will fill the slice with a single copy. Page faults
+// account for more than half the time of such a copy, so Make touches the pages beyond the first stepBytes up front, in
+// a loop that can be preempted.
 func Make(length, capacity int) []byte {
 	b := make([]byte, capacity)
 	for i := stepBytes; i < capacity; i += pageBytes {
