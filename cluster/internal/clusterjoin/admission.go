@@ -14,7 +14,7 @@ const (
 	// Without a limit, a proxy that keeps a dead connection open would lock out a moved node forever.
 	PauseTimeout = 30 * time.Second
 
-	probeTTL   = 3 * time.Second        // how long a probe's result is valid; a refused node redials every second
+	probeTTL   = 3 * time.Second        // how long a probe may admit a process; a refused node redials every second
 	probePause = 100 * time.Millisecond // the delay between probes for one claim
 	maxClaims  = 4                      // per node; another claim evicts the oldest, which starts over
 	maxNodes   = 1024                   // at this limit, the records of non-members are dropped
@@ -27,14 +27,14 @@ const (
 // Each member therefore admits only one process for each other node:
 //
 //   - The record in the topology is checked first, because it survives restarts; see isLeftBehind.
-//   - A process whose life (incarnation number) is no higher than the admitted process's must restart; see Outdates.
+//   - A process is refused if its life (incarnation number) is no higher than the admitted process's; see Outdates.
 //   - A new process at the same address as the earlier one is admitted immediately, if the earlier one is no longer
 //     connected or the topology already records the new one.
-//   - Otherwise the new process gets a claim, and waits for a probe of the earlier address. It is refused if the
-//     recorded process answers there. If some other process of that node answers, it waits until the topology records
-//     one of the two, because this member may have missed a move.
+//   - Otherwise the new process waits while the member probes the earlier address. It is admitted if the earlier
+//     process is gone, and refused if the process recorded in the topology answers. If some other process of that node
+//     answers, this member may have missed a move, so it waits until the topology records one of the two.
 //
-// CloneCheck is the counterpart that runs in the new process. The zero value is ready to use.
+// The zero value is ready to use. CloneCheck is the counterpart that runs in the new process.
 type Admission struct {
 	members []topology.Member
 	nodes   map[raft.NodeID]*knownNode
@@ -83,9 +83,9 @@ func (p *Probe) Claimant() Process { return p.claim.proc }
 // Record sets the topology's members. The slice must not be modified afterwards.
 func (a *Admission) Record(members []topology.Member) { a.members = members }
 
-// Expect sets the member records found at the end of a restarted member's log, which may or may not be committed. If
-// one of them shows that a process's node has moved elsewhere, that process has to wait for the topology, but for at
-// most PauseTimeout, because the election may need its vote.
+// Expect sets the member records found at the end of this member's log after a restart, which may or may not be
+// committed. If one of them places a node at a new address, a process of that node on the old directory has to wait for
+// the topology to settle the matter. It waits at most PauseTimeout, because an election may need its vote.
 func (a *Admission) Expect(records []topology.Member, now time.Duration) {
 	a.expected, a.expectedUntil = records, now+PauseTimeout
 }
@@ -182,8 +182,8 @@ func (c *claim) judge(record Process, connected bool, now time.Duration) (Verdic
 	return Verdict{Pending: true}, &Probe{Address: c.against.Peer, claim: c}
 }
 
-// claim returns a process's claim, creating it if necessary. Claims are also keyed by against, because the exit of one
-// process says nothing about the next.
+// claim returns a process's claim, creating it if necessary. A process needs a separate claim for each predecessor,
+// because the exit of one predecessor says nothing about the next.
 func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
 	for _, c := range n.claims {
 		if c.proc.Salt == proc.Salt && c.against == against {

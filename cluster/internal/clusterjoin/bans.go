@@ -13,8 +13,8 @@ import (
 // banTime is how long a forgotten node is prevented from rejoining automatically.
 const banTime = time.Minute
 
-// Bans uses the monotonic clock to measure how long a member has known that nodes were forgotten. The topology can only
-// compare two leaders' wall clocks, and would end a ban immediately if one of them were wrong.
+// Bans keeps a node out for banTime after CLUSTER FORGET, measured on this member's monotonic clock. The ban in the
+// topology is not enough: it compares two leaders' wall clocks, and would end immediately if one of them were wrong.
 type Bans struct {
 	since map[topology.Tombstone]time.Duration // bounded by the topology's limit on tombstones
 }

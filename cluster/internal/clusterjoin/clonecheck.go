@@ -21,8 +21,9 @@ type CloneCheck struct {
 func NewCloneCheck(self Process, recorded uint64, members []Address, join []string) (*CloneCheck, []string) {
 	var ask []string
 	switch {
-	case len(members) == 1 && members[0].Node == self.Node: // a clone would not disturb anyone
-	case slices.Contains(members, Address{self.Node, self.Peer}): // a clone may announce the original's hostname
+	case len(members) == 1 && members[0].Node == self.Node: // skip the check: a clone would not disturb anyone
+	// The address is unchanged, but a clone may announce the original's hostname, which would lead to the original.
+	case slices.Contains(members, Address{self.Node, self.Peer}):
 		ask = []string{self.Peer}
 	default:
 		ask = append(peersOf(members), join...)
@@ -32,8 +33,8 @@ func NewCloneCheck(self Process, recorded uint64, members []Address, join []stri
 	return &CloneCheck{self: self, recorded: recorded, open: len(ask)}, ask
 }
 
-// Answered records the outcome of a request to c.Target, and reports whether to ask again because its verdict is
-// pending. A verdict stays pending until PauseTimeout, or until the topology records one of the two processes.
+// Answered records the outcome of a request to c.Target, and reports whether to ask again because that member's
+// Admission has not reached a verdict yet.
 func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	switch {
 	case c.Err != nil || c.From.Repl != q.self.Repl || ProvesCopy(q.refusal):
@@ -50,9 +51,9 @@ func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	return false
 }
 
-// mayBeSuccessorOf reports whether this process may be other's successor, rather than its clone. That is possible if
-// both have been started since the topology's record, and this one more often: the node may have moved here, and then
-// crashed before it stored that the move was committed.
+// mayBeSuccessorOf reports whether this process may be the other process's successor, rather than its clone. That is
+// possible if both have a later life than the topology records, and this one has the latest. The node may have moved
+// here, and then crashed before it stored that the move was committed.
 func (q *CloneCheck) mayBeSuccessorOf(other Process) bool {
 	return other.isCloneOf(q.self) && other.Peer != q.self.Peer && q.recorded < other.Life && other.Life < q.self.Life
 }

@@ -22,7 +22,7 @@ type Contact struct {
 	Removed bool // its cluster has removed it
 	Vacated bool // it serves no keys: see ReuseGuard
 
-	Locked, Encrypted bool // see peer.Door
+	Locked, Encrypted bool // whether it requires peers to know a key, and to use TLS; see peer.Door
 
 	Spread spreadkeys.Choice // its spread-keys list
 

@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// coexistence is longer than a node can keep believing in a leader that is gone.
+	// coexistence is how long another cluster must run alongside ours to count as foreign. It is longer than a node can
+	// keep believing in a leader that is gone.
 	coexistence = 2 * time.Second
 
 	// Beyond these limits, Deployment forgets the oldest clusters and addresses.
@@ -20,6 +21,9 @@ const (
 // reassigned to a server in an unrelated cluster, and a node that joined it would serve other people's keys to its
 // clients.
 //
+// A deployment is a set of servers that are meant to form one cluster. Another node is part of this deployment if it
+// knows this node's address, or if the two join settings have a third server in common or are identical.
+//
 // Comparing cluster IDs is not enough, because an in-memory cluster that loses its quorum re-forms with a new ID.
 // Another cluster is foreign if any of these holds:
 //
@@ -28,8 +32,7 @@ const (
 //     the deployment has never used.
 //   - A node in this deployment says so.
 //
-// A node is part of this deployment if it knows this node's address, or if both have some other server in their join
-// settings. The zero value knows no deployment, and therefore no foreign clusters.
+// The zero value knows no deployment, and therefore no foreign clusters.
 type Deployment struct {
 	former    Cluster  // this node's most recent cluster that had several members
 	addresses []string // the addresses of those members
@@ -38,7 +41,7 @@ type Deployment struct {
 	relatedAddresses []string  // the addresses of their members
 
 	foreign         []Cluster
-	reportedForeign []Cluster // according to those nodes; not passed on, so that a mistake doesn't spread
+	reportedForeign []Cluster // foreign according to other nodes; not passed on, so that a mistake doesn't spread
 	seen            []firstSeen
 }
 
@@ -51,7 +54,7 @@ type firstSeen struct {
 // DeploymentInfo is the part of a Deployment that a node sends to other nodes, as JSON.
 type DeploymentInfo struct {
 	Join    []string  `json:",omitempty"` // the join setting, as peer addresses
-	Former  Cluster   `json:",omitzero"`  // if the node is now alone, its last cluster; Home has its addresses
+	Former  Cluster   `json:",omitzero"`  // the node's last cluster, if it is now alone; Home lists its members
 	Home    []string  `json:",omitempty"`
 	Foreign []Cluster `json:",omitempty"`
 }
@@ -77,8 +80,8 @@ func (d *Deployment) Foreign(cluster Cluster) bool {
 	return slices.Contains(d.foreign, cluster) || slices.Contains(d.reportedForeign, cluster)
 }
 
-// Observe processes an answer that this node received as a member. It ignores addresses that are neither members' nor
-// in join.
+// Observe processes an answer that this node received as a member. It ignores the answer unless its address belongs to
+// a member or is in the join setting.
 func (d *Deployment) Observe(f Facts, join []string, c *Contact) {
 	ours := slices.Contains(d.addresses, c.Peer) || slices.Contains(join, c.Peer)
 	if !ours || !c.inCluster() || c.From.Repl == f.Self.Repl || f.Members < 2 {
@@ -131,7 +134,8 @@ func (d *Deployment) doubts(c *Contact) bool {
 		c.From.Repl != d.former && !slices.Contains(d.related, c.From.Repl)
 }
 
-// examine judges a doubtful cluster by its members' addresses. named holds the addresses in join.
+// examine marks a doubtful cluster as foreign if at least half of its members have addresses that this deployment has
+// never used. named holds the addresses of the servers in the join setting, which count as used.
 func (d *Deployment) examine(named []string, c *Contact) {
 	if !d.doubts(c) {
 		return

@@ -9,7 +9,7 @@ import (
 
 // A new in-memory process doesn't know whether its address belonged to a cluster that is still running, and the join
 // setting need not list that cluster's nodes. Members therefore call (send a request to) the addresses of silent
-// members, and a node creates a cluster only after quietTime has passed without a call.
+// members, and an in-memory node creates a cluster only after quietTime without a call from a related cluster.
 const (
 	quietTime  = 1500 * time.Millisecond
 	maxCallers = 4 // one per cluster; another caller evicts the oldest, which will call again
@@ -39,7 +39,7 @@ type caller struct {
 	cluster   Cluster
 	target    string
 	until     time.Duration
-	unrelated bool // its last answer had nothing in common with join
+	unrelated bool // its cluster is foreign, or has nothing in common with the join setting
 }
 
 // Step is the next step for a node without a cluster.
@@ -106,9 +106,9 @@ func (s *Discovery) Begin(now time.Duration) []string {
 
 // Decide processes a round's answers, which must be in the order that Begin returned.
 //
-// Having the lowest ID is not enough to create a cluster. A node that restarts picks a new ID, so two nodes may each
-// have the lowest ID that they know of. A node therefore first claims the creation, and then asks all other nodes
-// again. If two nodes do this, at least one sees the other's claim and withdraws its own.
+// Normally the node with the lowest ID creates the cluster. But a node that restarts picks a new ID, so two nodes may
+// each have the lowest ID that they know of. A node therefore first announces its intent (see Claims), and then asks
+// all other nodes again. If two nodes do this, at least one sees the other's claim and withdraws its own.
 func (s *Discovery) Decide(f Facts, all []Contact) Decision {
 	if s.asked == 0 { // Invite has replaced the targets
 		s.Claims = false
@@ -143,14 +143,14 @@ func (s *Discovery) Decide(f Facts, all []Contact) Decision {
 // pause returns the delay between rounds.
 func (s *Discovery) pause(self Process) time.Duration {
 	longest := time.Second
-	if inMemory(self.Shards) { // an in-memory node waits here on every startup
+	if inMemory(self.Shards) { // keep it short, because an in-memory node waits here on every startup
 		longest = pollPeriod
 	}
 	return min(longest, time.Duration(s.rounds)*100*time.Millisecond)
 }
 
-// filter returns the contacts that belong to this deployment. If a target doesn't, or might not, obstacle explains
-// that.
+// filter drops the answers from clusters that are foreign, or might be. If it drops a target's answer, obstacle
+// explains why.
 func (s *Discovery) filter(self Process, targets, callers []Contact) (kept []Contact, obstacle string) {
 	join := make([]string, len(targets))
 	for i := range targets {
@@ -186,9 +186,9 @@ func (s *Discovery) filter(self Process, targets, callers []Contact) (kept []Con
 	return kept, obstacle
 }
 
-// unrelatedCaller reports whether this node has merely inherited the address that a cluster is calling: join lists
-// other servers, and the caller knows none of them. An older release doesn't report its own join setting, so in that
-// case silent servers may be its former members.
+// unrelatedCaller reports whether this node has merely inherited the address that a cluster is calling. That is the
+// case if the join setting lists other servers, and the caller knows none of them. A caller on an older release doesn't
+// report its join setting, so a server that doesn't answer may be its former member, and is ignored.
 func unrelatedCaller(self Process, targets []Contact, caller *Contact) (unrelated bool) {
 	for _, t := range targets {
 		answered := t.Err == nil

@@ -12,8 +12,8 @@ import (
 //
 // A node creates a cluster only if every listed address has answered, in the same round, that it belongs to no cluster,
 // and if one of those addresses is the node's own. A node whose disk was wiped therefore rejoins its old cluster. Among
-// nodes that start at the same time, the cluster is created by the only one that has an RDB file, or else by the one
-// with the lowest ID.
+// nodes that start at the same time, the one that has an RDB file creates the cluster. If none has one, the node with
+// the lowest ID does, and if several have one, they all wait.
 func form(self raft.NodeID, mayFound bool, all []Contact) Decision {
 	var silent, entering, dumps []string
 	lowest, present := self, false

@@ -29,27 +29,29 @@
 //  1. Nodes with the same addresses in join create one cluster, and none while any of those addresses is silent.
 //  2. A node never joins a cluster that it knows to be foreign, unless it receives CLUSTER MEET.
 //  3. During its CloneCheck, a node exchanges no frames and serves no keys.
-//  4. An Admission never replaces a process that answers at its address. A process that is connected but doesn't answer
-//     is replaced after PauseTimeout.
+//  4. Unless the topology records a successor, an Admission never replaces a process that answers at its address. A
+//     process that is connected but doesn't answer is replaced after PauseTimeout.
 //  5. A process is declared a clone only if another process of its node has answered since it started, or if the
 //     topology has its node at another address in the same or a later life (incarnation). Silence proves nothing. A
 //     clone marks its data directory, which prevents it from starting again.
 //  6. If all of a node's earlier processes have exited, the next one on its directory is accepted, at any address.
 //  7. A group is declared lost only if all members' addresses have answered twice, with the same result.
-//  8. A node considers itself removed only if it is missing from its own topology or from another member's.
+//  8. A node considers itself removed only if it is missing from its own topology or from another member's, or if the
+//     cluster has granted its request to be removed.
 //
 // The model tests check 1, 2 and 4 to 6. Package clustertest checks all of them with complete nodes.
 //
 // # Limits
 //
 // A clone looks like a node that has moved if its original is down, or is partitioned from both the clone and a member.
-// The clone then takes over, and the original is refused. The same goes for a directory that its node has moved away
-// from, if it has been started more often than its successor without reaching a member. A new process can recognize a
-// foreign cluster only if a node in its own deployment answers.
+// The clone then takes over, and the original is refused. The old directory of a node that has moved can take over in
+// the same way, if it is started more often than the new one without reaching a member.
 //
-// A member admits such a left-behind directory if the move is not in its log, or if it cannot learn within PauseTimeout
-// that the move was committed. That process may vote until the member has applied the move, and is then refused as a
-// clone.
+// A member admits a process on such an old directory if the move is not in the member's log, or if it cannot learn
+// within PauseTimeout that the move was committed. That process may vote until the member has applied the move, and is
+// then refused as a clone.
+//
+// A new process can recognize a foreign cluster only if a node in its own deployment answers.
 //
 // # Design
 //

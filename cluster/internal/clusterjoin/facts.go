@@ -22,9 +22,9 @@ type Facts struct {
 	Promised bool // its meta group replica has ever held an entry
 
 	Created   bool // this process created its cluster
-	TakesOver bool // that cluster is loading an existing RDB file
+	TakesOver bool // that cluster is loading an existing RDB file, or starting to restore a backup
 	Restoring bool // its cluster is restoring a backup
-	Written   bool // a client has written keys
+	Written   bool // its shards have applied a command or installed a snapshot
 
 	Forgotten bool // the cluster has removed it
 	Abandoned bool // it is leaving its cluster
@@ -55,7 +55,7 @@ const (
 	AwaitCreation              // decide again when the node is no longer Creating
 	Move                       // MEET: join the cluster of the other node
 	Invite                     // MEET: ask the other node to join this cluster
-	Readmit                    // MEET: same cluster, but only its leader knows if either node was removed
+	Readmit                    // MEET within one cluster: ask the leader to add back either node if it was removed
 	Resign                     // RESET: have the cluster forget this node, and decide again
 	AwaitRelease               // RESET: decide again when no group needs this node's vote
 	Renew                      // RESET: become an empty single-node cluster

@@ -15,7 +15,7 @@ type Cluster = [20]byte
 type Process struct {
 	Node   raft.NodeID
 	Repl   Cluster
-	Life   uint64 // incarnation number; increases on every startup, including that of a clone
+	Life   uint64 // incarnation number; increases on every startup from a data directory, even a copied one
 	Salt   uint32 // differs for each process
 	Level  int
 	Shards int // see ReplicatedShards and MemoryMark
@@ -28,9 +28,10 @@ func (p Process) isCloneOf(other Process) bool {
 	return p.Node == other.Node && p.Repl == other.Repl && p.Salt != other.Salt
 }
 
-// isLeftBehind reports whether the process is running on a directory that its node has moved away from. record holds
-// the life and address from the topology. A node that moves takes its directory along, so its life increases. A process
-// at the recorded address is the node itself, even if its disk was rolled back.
+// isLeftBehind reports whether the process is running on a stale copy of the directory of a node that has moved. record
+// holds the life and address from the topology. A real move takes the directory along, so a process at a new address
+// must have a later life than the record. A process at the recorded address is the node itself, even if its disk was
+// rolled back.
 func (p Process) isLeftBehind(record Process) bool {
 	return record.Peer != "" && p.Peer != record.Peer && p.Life <= record.Life
 }
@@ -50,8 +51,8 @@ type Verdict struct {
 // Accepts reports whether the process may act as its node.
 func (v Verdict) Accepts() bool { return v == Verdict{} }
 
-// Outdates returns the reason why next cannot succeed its node's known process, or "". Raft ignores replies from a
-// lower life, so the life must increase even if the known process has exited.
+// Outdates returns the reason why the next process of a node cannot replace the known one, or "". Raft ignores replies
+// from a lower life, so the life must increase even if the known process has exited.
 func Outdates(known, next Process) string {
 	switch {
 	case next.Salt == known.Salt: // the same process; if it rejoined the cluster, its log and life started over

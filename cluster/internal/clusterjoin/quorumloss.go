@@ -10,7 +10,7 @@ import (
 
 const (
 	pollPeriod     = 250 * time.Millisecond
-	leaderlessTime = 3 * time.Second // a node without a topology leaves a leaderless cluster after this
+	leaderlessTime = 3 * time.Second // a non-voter without a topology leaves a leaderless cluster after this
 	newcomersTime  = 5 * time.Second // how long a closed shard waits for new processes to become members
 	silenceTime    = 5 * time.Second // after this long without a result, silent addresses are logged
 )
@@ -37,7 +37,7 @@ type QuorumLossCheck struct {
 	members      memberList    // the member list of another survivor whose topology is newer than ours
 
 	led      time.Duration // when this node last knew the meta group's leader, or entered the cluster
-	held     time.Duration // since when closed shards have been waiting for newcomers; 0 if they aren't
+	held     time.Duration // when closed shards began to wait for new members; 0 if they haven't
 	answered time.Duration // when a poll last had a result, or no poll was needed
 	told     string        // the silent addresses that have been logged since then
 }
@@ -48,7 +48,7 @@ type Task uint8
 // The possible tasks.
 const (
 	Rest        Task = iota
-	CallSilent       // call the addresses of silent members: see Discovery.Called
+	CallSilent       // contact silent members, in case they have restarted: see Discovery.Called
 	PollAll          // ask the addresses returned by QuorumLossCheck.NewPoll
 	TellSilent       // report QuorumLossCheck.Silent to the operator
 	RenewShards      // propose QuorumLossCheck.Renewal
@@ -129,8 +129,8 @@ func (s *QuorumLossCheck) noteSilent(silent []string, now time.Duration) Task {
 // Silent returns the addresses that have been preventing polls from reaching a result for a while.
 func (s *QuorumLossCheck) Silent() string { return s.told }
 
-// Follows reports whether this node starts over when another node has dissolved the cluster. That is the case if it
-// doesn't poll on its own.
+// FollowsDissolution reports whether this node starts over when it hears that another node has dissolved the cluster.
+// That applies to a node that knows no leader and cannot poll, because it was removed or has no topology.
 func (f Facts) Follows() bool { return (f.Forgotten || f.Version == 0) && !f.Led && !f.Abandoned }
 
 // NeedsNewID reports whether a node that starts over must change its ID. It may find the same cluster again, whose
@@ -138,8 +138,9 @@ func (f Facts) Follows() bool { return (f.Forgotten || f.Version == 0) && !f.Led
 // has made no promises, so it keeps its ID unless it was forgotten or has dissolved the cluster.
 func (s *QuorumLossCheck) NeedsNewID(f Facts) bool { return s.Dissolved || f.Forgotten || f.Promised }
 
-// Renewal returns the entry that closes the lost shards, and reopens those that no member has a replica of anymore. It
-// returns nil if there are no such shards.
+// Renewal returns the next topology change for lost shards, or nil if there is none or the last poll is out of date.
+// The entry closes the lost shards, and reopens those that no member has a replica of anymore. If a lost shard is being
+// split, the entry completes the split instead.
 func (s *QuorumLossCheck) Renewal(t *topology.Topology, now time.Duration) *topology.Entry {
 	c := s.last
 	if c.version != t.Version {

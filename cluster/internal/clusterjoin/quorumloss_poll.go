@@ -45,7 +45,7 @@ type Poll struct {
 	silent    []string                      // the addresses that didn't answer
 	newcomers []raft.NodeID                 // the nodes that answered instead of members
 	led       bool                          // an answering member knows the meta group's leader
-	newer     memberList                    // the newest member list among the answers
+	newer     memberList                    // the latest member list received, if newer than the one polled
 }
 
 // NewPoll starts a poll, given this node's member list and replica states, and returns the members to ask.

@@ -3,13 +3,13 @@ package clusterjoin
 import "time"
 
 const (
-	// ListenTime is how long a node that creates a single-node cluster waits before serving keys. It cannot tell
+	// ListenTime is how long a new node that creates a single-node cluster waits before serving keys. It cannot tell
 	// whether this is its first startup or it has lost its disk. An earlier cluster would call (contact) its address at
 	// least twice during this time.
 	ListenTime = 500 * time.Millisecond
 
 	callPeriod  = 150 * time.Millisecond
-	newNodeTime = 5 * time.Second // this soon after startup, Missed takes effect even if the node has keys
+	newNodeTime = 5 * time.Second // this soon after startup, a call vacates the node even if it has keys
 )
 
 // ReuseGuard keeps an empty single-node cluster from serving another cluster's clients. A node that was removed and
@@ -36,9 +36,9 @@ func (g *ReuseGuard) Listening(members int, now time.Duration) bool {
 	return now < g.listens && !g.Claimed && members < 2
 }
 
-// Calls reports whether this node should call the addresses of missing members now. Normally the meta group's leader
-// does that. If the leader itself is missing, every node that is connected to a majority does. linked is the number of
-// connected members.
+// ShouldCall reports whether this node should call the addresses of missing members now. Normally the meta group's
+// leader does that. If the leader itself is missing, every node that is connected to a majority does. linked is the
+// number of connected members.
 func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
 	standsIn := !leaderLinked && 2*(linked+1) > f.Members
 	if f.Now < g.calls || !f.Leads && !standsIn {
@@ -48,8 +48,8 @@ func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
 	return true
 }
 
-// Missed handles a call from another cluster that is looking for its missing member at this address, and reports
-// whether the call has vacated this node. A node that has been serving keys for more than a moment carries on, because
+// HandleCall handles a call from another cluster that is looking for its missing member at this address, and reports
+// whether the call has vacated this node. A node that has keys and has been running for newNodeTime carries on, because
 // it has probably just inherited the address.
 func (g *ReuseGuard) Missed(f Facts, by Process) bool {
 	fresh := f.Created && f.Members < 2 && (f.Now < newNodeTime || !f.Written)

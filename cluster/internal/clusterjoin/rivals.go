@@ -11,10 +11,10 @@ type Rivalry uint8
 
 // The possible relationships.
 const (
-	NoRival  Rivalry = iota // it is in the same cluster, serves no keys, or does not answer
+	NoRival  Rivalry = iota // it is in the same cluster, has no leader, serves no keys, or does not answer
 	Stranger                // it has inherited the address, and this node's cluster doesn't need it
 	Separate                // the two nodes should be in the same cluster
-	Superior                // like Separate, and clients should use the other node until they are
+	Superior                // like Separate, and clients should use the other node in the meantime
 )
 
 // Rivalry classifies the answer from an address in join. Among several single-node clusters, exactly one finds no
@@ -30,13 +30,13 @@ func (f Facts) Rivalry(join []string, c *Contact) Rivalry {
 	case f.Members > 1 && !related && !withoutJoin:
 		return Stranger
 	case f.Members > 1:
-	case !related: // the other node isn't looking for this one, so it will stay ready
+	case !related: // the other node isn't looking for this one, so it will never yield
 		yields = f.Alone()
 	case len(c.Members) > 1:
 		yields = true
 	case c.Free != f.Alone():
 		yields = f.Alone()
-	// The other node isn't looking for any node but itself.
+	// The other node's join setting lists only itself, so it will never yield either.
 	case c.Deployment != nil && slices.Equal(c.Deployment.Join, []string{c.From.Peer}):
 		yields = true
 	default:
