@@ -11,7 +11,7 @@ import (
 
 var rehearsedRow = row("rehearsed")
 
-// appendRehearsal appends a REHEARSED record.
+// appendRehearsal appends a REHEARSED record, which holds what the next write needs from its dry run.
 func appendRehearsal(data []byte, r *cache.Rehearsal) []byte {
 	head := []string{rehearsedRow.Name, strconv.FormatUint(r.Seed, 10), strconv.Itoa(len(r.Origins))}
 	return resp.AppendCommandString(data, slices.Concat(head, r.Origins, slices.Sorted(maps.Keys(r.Absent)))...)

@@ -14,13 +14,13 @@ type Relief uint8
 const (
 	NoRelief Relief = iota // the write may add data
 	Deletes                // it needs no memory, so it would also be allowed at maxmemory
-	Empties                // it deletes all keys of a database
+	Empties                // it deletes all keys of a database or shard
 )
 
 var emptyingRows = [...]*cache.Command{row("flushall"), row("flushdb"), row(cache.ClearShard.Name)}
 
-// ReliefOfWrite classifies one write. It looks up the command from args, which are the same in a call and in its entry,
-// whereas a script call's Cmd is not.
+// ReliefOfWrite classifies one write. It takes the arguments rather than the call's Cmd, so that it agrees with
+// ReliefOf: a script call's Cmd differs from the command that its entry names.
 func ReliefOfWrite(args [][]byte) Relief {
 	cmd := Commands.Find(args)
 	if slices.Contains(emptyingRows[:], cmd) {

@@ -10,10 +10,10 @@ import (
 	"duva/resp"
 )
 
-// These limits determine which entries are void (skipped by every replica; see Texts.Apply), so changing them requires
-// a new feature level.
 const (
-	// If either limit is exceeded, Texts evicts the least recently used scripts. It always keeps the newest one.
+	// If either limit is exceeded, Texts evicts the least recently used scripts. It always keeps the newest one. These
+	// two limits determine which entries every replica skips (see Texts.Apply), so changing them requires a new feature
+	// level.
 	maxTexts          = 512
 	maxTotalTextBytes = 4 << 20
 
@@ -102,7 +102,7 @@ func beginsWithTexts(commands []byte) bool {
 // listing is the part of a Writer that builds the TEXTS record.
 type listing struct {
 	measured []*script.Source
-	listed   []*script.Source // the subset of measured that the entry uses
+	listed   []*script.Source // the measured scripts that the entry uses
 	firsts   []byte           // buffer for the first arguments of calls
 }
 

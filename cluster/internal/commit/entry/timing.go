@@ -15,11 +15,11 @@ import (
 //	| first (8) | scripts (4) | flags (1) |
 //	+-----------+-------------+-----------+
 type Timing struct {
-	First   int64  // TIME for the first script, in microseconds; each later script gets one more
+	First   int64  // the first script's TIME, in microseconds; each later script's is 1 higher
 	Scripts uint32 // number of scripts, including read-only ones; see Writer.Skip
 	Long    bool   // the entry may take long to apply
 
-	Confined bool // the scripts use only their declared keys; from level.FollowerLeases on
+	Confined bool // the logged scripts use only their declared keys; from level.FollowerLeases on
 }
 
 // Bits in the flags byte.

@@ -39,7 +39,8 @@ type Writer struct {
 	// Timing is written to the next entry, from level.Timing on. Finish clears it.
 	Timing Timing
 
-	// Bound and Spare apply to all writes in the next entry, from level.Budget on. Finish clears them.
+	// Bound and Spare are the memory limits for all writes in the next entry (see cache.Call.Bound), from level.Budget
+	// on. Finish clears them.
 	Bound, Spare cache.Mebibytes
 
 	// Past holds the next entry's causal dependencies, from level.Pasts on. It may be nil. Finish clears it.
@@ -160,7 +161,7 @@ func appendCommand(dst []byte, args [][]byte) []byte {
 
 var boundName, pastName = []byte(boundRow.Name), []byte(pastRow.Name)
 
-// checksBound reports whether c enforces its Bound below level.Budget.
+// checksBound reports whether c is subject to its Bound even below level.Budget. From that level on, all writes are.
 func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
 
 // Skip reserves a microsecond of the Timing for a script that runs between the writes, but is not logged.
@@ -168,7 +169,7 @@ func (w *Writer) Skip() { w.skipped++ }
 
 const checkpoint = "*1\r\n$5\r\ncheck\r\n"
 
-// Checkpoint adds a Checkpoint.
+// Checkpoint adds a CHECK record, at which the entry stops if its scripts have run too long.
 func (w *Writer) Checkpoint() { w.data = append(w.data, checkpoint...) }
 
 // BeginTxn begins a transaction. Unless index is 0, the transaction runs only if the entry has this index in the log.
@@ -183,7 +184,8 @@ func (w *Writer) BeginTxn(index uint64) {
 // EndTxn ends a transaction.
 func (w *Writer) EndTxn() { w.data = resp.AppendCommandString(w.data, execRow.Name) }
 
-// Rewind adds a record that sets the log's clock back from the time from, provided that the entry ends up at index.
+// Rewind adds a record that sets the log's clock back to the entry's time. The first argument is the clock's old value.
+// The record takes effect only if the entry ends up at the given log index.
 func (w *Writer) Rewind(from cache.Millis, index uint64) {
 	w.data = resp.AppendCommandString(w.data, Rewind.Name, strconv.FormatInt(from, 10), strconv.FormatUint(index, 10))
 }
