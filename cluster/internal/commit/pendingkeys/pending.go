@@ -5,8 +5,8 @@
 //
 // Keys hash to a fixed number of slots, and each slot holds the index of the last entry that touched it. Applying an
 // entry therefore releases all its slots with a single store, whereas counters would have to be decremented for each
-// key. A hash collision only costs a round trip. The database is not part of the hash, which takes care of MOVE and of
-// SELECT in scripts.
+// key. A hash collision only costs a round trip. The hash ignores the database, so MOVE and a script's SELECT need no
+// special handling.
 package pendingkeys
 
 import (
