@@ -17,9 +17,9 @@ import (
 const (
 	runCommands = 128             // maximum commands per request
 	runTime     = 5 * time.Second // timeout for all of them; a command that is still waiting is aborted
-	bodyBytes   = 1 << 20         // maximum size of a request body
-	// answerBytes limits the total size of one node's replies to a request. For a reply that does not fit, only its
-	// length is returned.
+	bodyBytes   = 1 << 20         // maximum size of a JSON request body
+	// answerBytes limits the total size of one node's replies in /api/run and /api/look, and is the default limit for a
+	// single reply elsewhere. For a reply that does not fit, only its length is returned.
 	answerBytes = 1 << 20
 	exactBelow  = int64(1) << 53 // JavaScript rounds larger numbers, so they are sent as strings
 )
@@ -52,7 +52,7 @@ func ownPage(f http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// login checks a user name and password, and gives the browser a cookie that contains them. See cookie.
+// login checks a user name and password, and gives the browser a cookie that contains them. See type cookie.
 func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 	var in struct{ User, Password string }
 	if !readJSON(w, r, &in) {
@@ -92,7 +92,7 @@ func (h *Handler) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(
 // allowChanges gives the browser a new cookie, which allows changes until the given Unix time.
 func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
 	p, ok := h.cookies.read(r)
-	if !ok { // the server requires no password
+	if !ok { // not logged in, for example because the server requires no password
 		p.Until = time.Now().Add(loginTime).Unix()
 	}
 	p.WritesUntil = until
@@ -176,8 +176,8 @@ func selectDB(ctx context.Context, w http.ResponseWriter, to asker, db int) bool
 	return err == nil
 }
 
-// runOne runs a command for client v on the node behind to, and returns the reply in a form for JSON encoding. left is
-// the remaining byte budget for the request's replies.
+// runOne runs a command as v's user, on this node or another one, and returns the reply in a form for JSON encoding.
+// *left is the remaining byte budget for replies, which runOne reduces.
 func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command []argument, left *int) any {
 	args := make([][]byte, len(command))
 	for i := range command {
@@ -207,8 +207,8 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 	return jsonValue(value)
 }
 
-// permit returns an error message for a change that the user has not unlocked or confirmed. It logs permitted changes,
-// adding the attributes in more.
+// permit returns an error message for a change that the user has not unlocked or confirmed. It logs each permitted
+// change, along with any extra attributes given.
 func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refusal string) {
 	switch change := v.node.Changes(args); {
 	case change == "":
@@ -237,7 +237,7 @@ type encoded struct {
 	Bytes []byte `json:"bytes"` // base64 in JSON
 }
 
-// argument is a command argument. In JSON it is a string, or an object like encoded.
+// argument is a command argument. In JSON it is a string, or {"bytes": base64}.
 type argument []byte
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -264,7 +264,7 @@ func failure(text string) any { return map[string]string{"error": text} }
 //	map              {"map": [[key, value], ...]}
 //	array, set       [...]
 //	null             null
-//	too long         {"cut": its length}
+//	too long         {"cut": its length}, which runOne substitutes for the reply
 func jsonValue(v resp.Value) any {
 	switch {
 	case v.Null:

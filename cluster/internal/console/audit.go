@@ -6,8 +6,8 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// auditedReply is the ResponseWriter for a request that is recorded in the audit log. An error before accept is logged
-// as a refusal, and one afterwards as a failure.
+// auditedReply is the ResponseWriter for a request that is recorded in the audit log. An error is logged as a refusal
+// until accept has been called, and as a failure afterwards.
 type auditedReply struct {
 	http.ResponseWriter
 	client        *localClient

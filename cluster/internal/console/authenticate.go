@@ -17,9 +17,11 @@ import (
 // request is not allowed, the handler responds with an error itself.
 //
 // The user comes from Basic authentication or the login cookie. A request with neither runs as the default user, if
-// that user needs no password. In that case two more checks apply. Protected mode admits only requests from this host.
-// And the request's Host must be a known name of this server, to prevent DNS rebinding: otherwise any web page could
-// point its own host name at this server and read the responses.
+// that user needs no password.
+//
+// While the default user needs no password, two more checks apply to every request. Protected mode admits only requests
+// from this host. And the request's Host must be a known name of this server, to prevent DNS rebinding: otherwise any
+// web page could point its own host name at this server and read the responses.
 func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *localClient)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		user, password, basic := r.BasicAuth()
@@ -37,7 +39,7 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 		switch {
 		case h.node.Config().HTTPConsole == config.ConsoleReadOnly:
 			v.never = true
-		case basic: // scripts need no unlocking or confirmation
+		case basic: // tools such as curl need no unlocking or confirmation
 			v.left, v.confirmed = int64(unlockTime/time.Second), true
 		default:
 			v.left = max(0, p.WritesUntil-time.Now().Unix())
@@ -47,7 +49,7 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 }
 
 // admit returns an authenticated client, which the caller must close. On failure it writes an error response and
-// returns nil. known says whether the password was accepted before, which exempts it from the limit on failures.
+// returns nil. A known password, that is, one from a login cookie, is exempt from the rate limit on wrong passwords.
 func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password string, known bool) *localClient {
 	n := h.node
 	if n.Config().HTTPConsole == config.ConsoleNo {
@@ -107,8 +109,8 @@ func unauthorized(w http.ResponseWriter, reason string) {
 	http.Error(w, reason, http.StatusUnauthorized)
 }
 
-// knows reports whether host, with or without a port, refers to this server: it must be an IP address, localhost, this
-// machine's name, or a name in the configuration.
+// knows reports whether host, with or without a port, is accepted as a name of this server: any IP address, localhost
+// or a subdomain of it, this machine's name, or a name in the configuration.
 func (h *Handler) knows(host string, cfg *config.Config) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -124,7 +126,7 @@ func (h *Handler) knows(host string, cfg *config.Config) bool {
 
 const (
 	maxFailures = 5      // wrong passwords per address and second; further attempts are rejected
-	maxGuessers = 10_000 // addresses with a wrong password per second; then all attempts are rejected
+	maxGuessers = 10_000 // addresses with wrong passwords per second; at the limit, all addresses are throttled
 )
 
 // failures counts the wrong passwords from each address in the current second.

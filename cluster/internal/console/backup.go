@@ -49,8 +49,9 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 	}
 }
 
-// mayReachAll returns the reason why the user may not run a command on all keys, or "". To find out, it also runs a
-// harmless admin command, and the named command itself if args are given. Errors from an origin are ignored.
+// checkAllKeys checks that the user may run LASTSAVE, a harmless admin command, and may run the named command on all
+// keys. It returns the reason if not, and otherwise "". It tries LASTSAVE and, if args are given, the named command.
+// Any error from these is returned as the reason, unless it comes from an origin (a backing database).
 func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
 	needs := "this requires permission to run LASTSAVE, and " + name + " for all keys"
 	commands := [][]string{{"LASTSAVE"}}
@@ -154,8 +155,8 @@ func (t *transfer) Read(b []byte) (int, error) {
 	return t.r.Body.Read(b)
 }
 
-// refuse responds with a reason from mayReachAll. If the cluster is only unavailable, the status tells a backup job to
-// retry.
+// refuse responds with a reason from checkAllKeys. The status is 403, or 503 if the cluster is down or loading, so that
+// a backup job retries.
 func refuse(w http.ResponseWriter, reason string) {
 	status := http.StatusForbidden
 	if strings.HasPrefix(reason, "CLUSTERDOWN") || strings.HasPrefix(reason, "LOADING") {

@@ -108,7 +108,7 @@ func (h *Handler) writeBundle(ctx context.Context, w io.Writer) error {
 	return out.Close()
 }
 
-// limited refuses to write more than left bytes.
+// limited is a Writer that fails once its byte budget is used up.
 type limited struct {
 	io.Writer
 	left int
@@ -316,7 +316,8 @@ func (c *redactor) command(args [][]byte) []string {
 // attribute matches an attribute's name and value in the server log, in text or JSON format.
 var attribute = regexp.MustCompile(`(\w+=|"\w+":)("(?:[^"\\\n]|\\.)*")|(\w+=)(\S+)`)
 
-// log redacts lines of the server log. It hashes the names that applications choose, and removes their other data.
+// log redacts lines of the server log. It hashes keys, commands, and the names of scripts and indexes, and removes
+// other user data.
 func (c *redactor) log(lines string) string {
 	return attribute.ReplaceAllStringFunc(lines, func(found string) string {
 		m := attribute.FindStringSubmatch(found)

@@ -14,8 +14,8 @@ import (
 	"duva/resp"
 )
 
-// localClient is an in-process client of the node. It runs one HTTP request's commands with the permissions of the user
-// who sent it. In a cluster, the node forwards the commands to their shards' leaders.
+// localClient is an in-process client of the node. Except in trustedClient, it runs one HTTP request's commands with
+// the permissions of the user who sent it. In a cluster, the node forwards the commands to their shards' leaders.
 type localClient struct {
 	node   *node.Node
 	client *node.Client
@@ -24,7 +24,7 @@ type localClient struct {
 	lost   error // if non-nil, why no more commands can run
 
 	remote string   // the user's address
-	user   string   // "" if the server requires no password
+	user   string   // the user name that the request provided, or ""
 	hello  []string // the command that authenticated the user
 	left   int64    // seconds for which the user may still make changes; see node.Node.Changes
 	never  bool     // the http-console setting forbids changes
@@ -66,7 +66,7 @@ func (h *Handler) describe(header http.Header, v *localClient) {
 	}
 	header.Set("Duva-Changes", state)
 	header.Set("Duva-Version", node.Version)
-	if h.backend.HasPeers() { // even if the user may not list the other nodes
+	if h.backend.HasPeers() { // lets the page detect a cluster even if the user may not list the nodes
 		header.Set("Duva-Cluster", "yes")
 		header.Set("Duva-Sharded", strconv.FormatBool(!h.node.Replicated()))
 	}
@@ -129,8 +129,8 @@ func (v *localClient) exchange(ctx context.Context, limit int, commands []byte) 
 	return reply, size, nil
 }
 
-// finish completes the current round and calls take for each part of the reply. It returns false if the node has
-// stopped.
+// finish completes the current round (a batch of commands), and calls the take callback for each part of the reply. It
+// returns false if the node has stopped.
 func (v *localClient) finish(take func()) bool {
 	for finished := false; !finished; finished = v.client.Finished() {
 		if !v.wait() {
@@ -151,7 +151,7 @@ func (v *localClient) finish(take func()) bool {
 func (v *localClient) wait() bool {
 	ok := v.client.Wait()
 	if ok && v.client.More() {
-		v.node.Yield() // let other clients run between the slices of a long command
+		v.node.Yield() // let other clients run between the steps of a long command
 	}
 	return ok
 }
@@ -184,7 +184,7 @@ func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*re
 		return nil, err
 	}
 	e := &remoteClient{nc}
-	for _, command := range [][]string{{"RESET"}, v.hello} { // RESET leaves only the user's own permissions
+	for _, command := range [][]string{{"RESET"}, v.hello} { // RESET drops the trust that a peer connection has
 		if err := succeed(ctx, e, command...); err != nil {
 			e.close()
 			return nil, err

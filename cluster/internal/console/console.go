@@ -2,7 +2,8 @@
 // text format, and /healthz and /readyz report whether the node is alive and ready. They need no password, although
 // some metric labels do (Handler.scraper).
 //
-// The other routes are for operators, who log in with a client's user name and password (Handler.authenticate):
+// The routes under /api are for operators, who log in with a client's user name and password (Handler.authenticate).
+// Besides the routes for backups, restores and support bundles, the main ones are:
 //
 //	POST /api/login   {"user": "default", "password": "..."}   204 and a cookie for 12 h
 //	POST /api/logout                                           204

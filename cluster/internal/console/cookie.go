@@ -26,7 +26,7 @@ const (
 // authenticates again with the user name and password. Changing the password or deleting the user therefore ends the
 // login.
 type cookie struct {
-	User, Password string // both empty if the server requires no password
+	User, Password string // both empty if the browser has not logged in
 	Until          int64  // when the login expires, in Unix seconds
 	WritesUntil    int64  // Unix time until which changes are allowed
 }
@@ -53,7 +53,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// set sets the cookie.
+// set encrypts p and sends it to the browser.
 func (s cookieCipher) set(w http.ResponseWriter, r *http.Request, p cookie) {
 	text := must(json.Marshal(p))
 	c := httpCookie(r)
@@ -79,7 +79,7 @@ func (s cookieCipher) read(r *http.Request) (p cookie, ok bool) {
 	return p, true
 }
 
-// remove removes the cookie.
+// remove tells the browser to delete the cookie.
 func (s cookieCipher) remove(w http.ResponseWriter, r *http.Request) {
 	c := httpCookie(r)
 	c.MaxAge = -1

@@ -34,7 +34,7 @@ type editOutcome struct {
 	Error string `json:"error,omitempty"`
 }
 
-// edit applies an edit with the user's permissions. As with run, changes must be unlocked.
+// edit serves /api/edit. It applies an edit with the user's permissions, provided that changes are unlocked.
 func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in edit
 	if !readJSON(w, r, &in) {

@@ -30,7 +30,7 @@ type keyCopy struct {
 	Rename   bool
 }
 
-// copyKey applies a keyCopy with the user's permissions. As with run, changes must be unlocked.
+// copyKey serves /api/copy. It applies a keyCopy with the user's permissions, provided that changes are unlocked.
 func (h *Handler) copyKey(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in keyCopy
 	if !readJSON(w, r, &in) {
@@ -147,9 +147,9 @@ type deletion struct {
 	Error   string `json:"error,omitempty"` // the error for the first key that failed
 }
 
-// deleteKeys deletes keys with the user's permissions. As with run, changes must be unlocked. Each key gets its own
-// DEL, because the keys may be in different slots, and the user may be allowed to delete only some of them. The DELs
-// are pipelined, so they share log entries.
+// deleteKeys serves /api/delete. It deletes keys with the user's permissions, provided that changes are unlocked. Each
+// key gets its own DEL, because the keys may be in different slots, and the user may be allowed to delete only some of
+// them. The DELs are pipelined, so they share log entries.
 func (h *Handler) deleteKeys(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in struct {
 		DB   int

@@ -12,8 +12,8 @@ import (
 	"duva/config"
 )
 
-// failedLoginTime limits how long a scrape with a wrong password waits for a paused server. After a timeout, the
-// attempt is missing from ACL LOG.
+// failedLoginTime limits how long a scrape with a wrong password waits to record the attempt in ACL LOG, for example
+// while the server is paused. After a timeout, the attempt is not recorded.
 const failedLoginTime = time.Second
 
 // metrics serves GET /metrics. It rejects no one, but only an authorized user gets the labels that are derived from
@@ -33,8 +33,9 @@ func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text)
 }
 
-// scraper returns the request's user, or nil if admit would reject the request. It does not create a client, because
-// monitoring must work while clients are blocked, and must not count as a rejected connection.
+// scraper returns the user from the request's Basic authentication, or the default user, or nil if admit would reject
+// the request. Unlike admit, it creates a client only to log a wrong password, because monitoring must work while
+// clients are blocked, and must not count as a rejected connection.
 func (h *Handler) scraper(r *http.Request) *acl.User {
 	cfg, users := h.node.Config(), h.node.Users()
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr)

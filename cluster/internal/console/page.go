@@ -20,8 +20,8 @@ var page embed.FS
 const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; " +
 	"frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// pageFiles lists the files behind each of the page's routes. The scripts are concatenated in this order, so that a
-// browser never gets parts of different releases from the nodes behind a load balancer.
+// pageFiles lists the files behind each of the page's routes. The scripts are concatenated in this order. They are
+// served as one file so that a browser never gets parts of different releases from the nodes behind a load balancer.
 var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
