@@ -18,8 +18,8 @@ import (
 //	                           <-------------------  the reply
 //
 // A node follows a message only after the message has passed the node's own Merger, so that two messages never wait for
-// each other. If a link stalls, the node follows anyway after WaitTimeout. From then on, its messages wait instead of
-// its clients.
+// each other. If a link stalls, the node follows anyway after WaitTimeout. The client can then continue, but the
+// node's later messages still wait for the cause before they are delivered.
 
 // Cause is a causal dependency: a message in another stream that must be delivered first.
 type Cause struct {

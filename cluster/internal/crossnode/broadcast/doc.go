@@ -6,8 +6,9 @@
 // [Merger] combines the messages from all nodes, and orders those published by transactions and scripts like their
 // writes.
 //
-// A message published by a write has a [Place] in a shard's log, and can arrive twice: as the "stream copy" from the
-// node that proposed the write, and as the "log copy" when the entry is applied. All other messages are "plain".
+// A message published by a write normally has a [Place] in a shard's log, and can then arrive twice: as the "stream
+// copy" from the node that proposed the write, and as the "log copy" when the entry is applied. Messages without a
+// Place are "plain".
 //
 // # Protocol
 //
@@ -21,8 +22,9 @@
 //	           <------------------  receipt: "I have 7 and am missing some"
 //	8, 9       ------------------>  accepted
 //
-// A sender probes a node only until the node has acknowledged the last message, so an idle cluster sends nothing. If
-// the publisher needs the number of subscribers, each receiver also sends a receipt for the message itself.
+// A sender probes a node on each new connection, after [Hub.Ask], and until the node has acknowledged the last message.
+// An idle cluster therefore sends nothing. If the publisher needs the number of subscribers, each receiver also sends a
+// receipt for the message itself.
 //
 // # Frame
 //
@@ -49,6 +51,6 @@
 // Plain messages bypass the logs, where each would cost an fsync, need a quorum, and miss the nodes without a replica.
 //
 // A write's message could come from the log alone. But the stream copy also reaches nodes without a replica, orders its
-// node's later messages, and counts the subscribers. Counting after the push would miss subscribers that left as soon
-// as they received the message. The log copy therefore waits briefly for the stream copy.
+// node's later messages, and counts the subscribers. If the log copy were pushed first, that count would miss
+// subscribers that left as soon as they received it. The log copy therefore waits briefly for the stream copy.
 package broadcast

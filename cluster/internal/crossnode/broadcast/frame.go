@@ -25,7 +25,7 @@ const (
 	lacking                   // receipt: the receiver is missing messages that the probe announced
 	placed                    // message: it includes places (requires level.Messages)
 	caused                    // message: it includes causes (requires level.Messages)
-	holding                   // message: its publisher waits for this receiver for at least holdTime
+	holding                   // message: its publisher will wait at least holdTime for this receiver's receipt
 )
 
 // frame is a decoded frame of any kind.
@@ -41,7 +41,7 @@ type frame struct {
 	// or the number of subscribers (counted receipt). In other receipts, it is the number of the last message that the
 	// acknowledging node has itself sent. Releases before 0.9.0 send 0 in that case, and ignore the field.
 	count uint64
-	// time is the age of the stream's process when it sent the message or probe. A receipt echoes it.
+	// time is the sender's process uptime when it sent the message or probe. A receipt echoes it.
 	time time.Duration
 
 	place, after  Place

@@ -8,6 +8,9 @@ import (
 // A Merger waits for a message for as long as it can still arrive. A timeout never reorders messages: the Merger
 // records what it has given up on, and disconnects the subscribers that would receive it late or might miss it.
 //
+// A message's causes are the messages in other streams that it depends on, and its predecessor is the previous message
+// in its shard's log. See type Merger for the terms "stream copy" and "log copy".
+//
 // The first matching row applies. All waits also end when the Merger exceeds maxWaitingBytes.
 //
 //	a message waits for                               timeout      who is disconnected on timeout
@@ -71,7 +74,7 @@ func (g *Merger) timeoutTicks(w *waiting) int {
 		return graceTicks // the predecessor can still arrive only if clocks are skewed
 	case g.lacksPredecessor(m) && g.Coming(m.After):
 		return logTicks
-	// The replicas have had time to relay the predecessor.
+	// After WaitTimeout, the replicas have had time to relay the predecessor, so only a stream could still have it.
 	case g.lacksPredecessor(m) && g.overdue(w, patientTicks) && g.isGone(w):
 		return patientTicks
 	}
@@ -142,8 +145,8 @@ func (g *Merger) giveUpCauseOf(w *waiting) bool {
 	return true
 }
 
-// proposedBefore considers the logs whose next message was proposed by c's sender before it sent c. It returns the log
-// with the earliest such message, or nil.
+// proposedBefore considers the logs whose next message has no missing predecessor, and was proposed by c's sender
+// before it sent c. It returns the log with the earliest such message, or nil.
 func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
 	for i := 0; i < len(g.logs); i++ {
 		l := g.logs[i]

@@ -14,8 +14,8 @@ type Message struct {
 	Channel, Text []byte
 	Shard         bool // the channel is a shard channel
 
-	// Place is set if a log entry published the message. After is then the place of the previous message in that log or
-	// in the parent shard's log, or zero if this is the first message.
+	// Place is set only if a log entry published the message. After is then the place of the previous message in that
+	// log or in the parent shard's log, or zero if this is the first message.
 	Place, After Place
 
 	// Stream and Number identify the message within its sender's stream. In a log copy (the copy that a replica
@@ -50,7 +50,7 @@ type Audience struct {
 	Older  bool   // some member does not support this protocol
 	Member bool   // this node is a member, so the others send their messages to it
 
-	Removed bool // this node was removed from the cluster, so it exchanges no messages with it
+	Removed bool // this node was removed from the cluster
 }
 
 // Equal reports whether a and b are the same.
@@ -59,8 +59,8 @@ func (a Audience) Equal(b Audience) bool {
 		slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carries out a Hub's decisions. Its methods must not call back into the Hub, except to call Hub.Follow or the
-// Hub methods that Subscribers refers to.
+// Ports carries out a Hub's decisions. Its methods must not call back into the Hub, except to call Hub.Follow,
+// Hub.Relay, or the Hub methods that Subscribers refers to.
 type Ports interface {
 	// Send sends an immutable frame. Frames to one node may be lost, but usually arrive in order.
 	Send(to NodeID, frame []byte)
@@ -72,7 +72,7 @@ type Ports interface {
 	Passed(p Place) bool
 	Coming(p Place) bool
 	// Missed reports that some messages from another node will never be delivered. It is called before any later
-	// message is delivered. last holds the last missed place in each shard.
+	// message is delivered. The argument holds, for each shard, the place of the last message that the node has sent.
 	Missed(last []Place)
 	// Follow waits for causes with Merger.Await, and then calls Hub.Follow and done.
 	Follow(causes []Cause, done func())
@@ -202,7 +202,7 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	}
 	last, gap := cutPlaces(f.text)
 	switch {
-	case s.older: // the previous process may already have delivered these messages to the same clients
+	case s.older: // this node's previous process may have delivered these messages to the same clients
 		h.skip(s, f.number, last)
 	case s.number >= f.count:
 	case s.lacksOnly(gap, h.ports.Passed):
@@ -220,7 +220,7 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 }
 
 // lacksOnly reports whether every missing message that the sender cannot resend came from a write (has a Place), and
-// selects returns true for the last such place in each shard. gap comes from Hub.gapOf.
+// the last such place in each shard satisfies the given predicate. gap comes from Hub.gapOf.
 func (s *source) lacksOnly(gap []byte, selects func(Place) bool) bool {
 	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
 		return false
@@ -257,7 +257,8 @@ func (h *Hub) lastStreamOf(id NodeID) uint64 {
 	return 0
 }
 
-// skip gives up on a stream's messages up to number. last is the encoded list of their last places.
+// skip gives up on a stream's messages up to the given number. The final argument encodes the stream's last place in
+// each shard.
 func (h *Hub) skip(s *source, number uint64, last []byte) {
 	if s.older = false; number > s.number {
 		s.number = number

@@ -14,7 +14,8 @@ type Lead struct {
 	place   Place         // the place with the latest time
 }
 
-// Note adds a message passed to Subscribers.PushLogged. It ignores messages that have waited for their past.
+// Note adds a message passed to Subscribers.PushLogged. It ignores a message that has a past, because its order is not
+// a guess.
 func (l *Lead) Note(m *Message) {
 	if m.hasPast() {
 		return
@@ -30,14 +31,14 @@ func (l *Lead) Overtook(m *Message) bool {
 	switch {
 	case m.placed() && m.Place.Shard == l.place.Shard: // the Merger preserves the order within one log
 		return false
-	case m.logged: // another shard's log is lagging; allow grace for writes delayed by the same stall
+	case m.logged: // m is from another shard's log; tolerate a small lag, as one stall can delay both
 		return m.Place.Time+grace.Milliseconds() < l.place.Time
 	}
 	return l.sentBefore(m)
 }
 
-// sentBefore reports whether m, a message from another node, was in flight when the last message in l was applied. It
-// allows one tick for remoteClock's error.
+// sentBefore reports whether m may have been in flight when the last message in l was applied. It allows one tick for
+// remoteClock's error.
 func (l *Lead) sentBefore(m *Message) bool {
 	return l.applied > 0 && m.Sent > 0 && m.Sent < l.applied+TickPeriod
 }
@@ -49,9 +50,9 @@ func (g *Merger) dropAhead(m *Message) {
 	}
 }
 
-// dropAheadOfStalled is called after a log copy is pushed. If a stream has timed out waiting for a cause, that copy may
-// have been the cause, but it may also have been a later message. The stream's waiting messages are therefore treated
-// as if they had arrived after it.
+// dropAheadOfStalled is called after a log copy without a past has had its turn. If a stream has timed out waiting for
+// a cause, that copy may have been the cause, but it may also have been a later message. The stream's waiting messages
+// are therefore treated as if they had arrived after it.
 func (g *Merger) dropAheadOfStalled() {
 	for _, s := range g.streams {
 		if _, waits := g.awaitedCause(&s.waiting[0].Message); !waits || !g.timedOut(s.waiting[0]) {

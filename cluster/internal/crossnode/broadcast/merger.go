@@ -43,7 +43,7 @@ type Subscribers interface {
 	Alone() bool
 
 	// Now returns the cluster time in Unix milliseconds. Began returns the cluster time of startup or of the last
-	// Reset. It is computed backward from Now, because a node learns the cluster time only after startup.
+	// Reset. It is computed backward from the current time, because a node learns the cluster time only after startup.
 	Now() int64
 	Began() int64
 }
@@ -84,7 +84,7 @@ type stream struct {
 // waiting is a message that arrived too early, or the log copy of an expected message.
 type waiting struct {
 	Message
-	text    string // replaces Text in a log copy, which shares the string with its event
+	text    string // replaces Text in a log copy, to avoid copying the string passed to Expect
 	arrival uint64
 	since   int           // Merger.ticks when the wait began
 	asked   time.Duration // see Merger.isGone; 0 until the peers have been asked
@@ -109,8 +109,8 @@ type logOrder struct {
 }
 
 const (
-	// grace is the delay allowed for a healthy stream. After it, neither log copies nor other streams wait for that
-	// stream.
+	// grace is the delay allowed for a healthy stream. It is how long a log copy normally waits for its stream copy,
+	// and how long a blocked stream holds up unrelated messages in other streams.
 	grace      = 200 * time.Millisecond
 	graceTicks = int(grace / TickPeriod)
 
@@ -157,8 +157,8 @@ func (g *Merger) Applied(p Place) {
 	l := g.log(p.Shard)
 	l.noteRewind(l.applied, p)
 	l.applied = p
-	// Drop the log copies that have lower indexes than p. The log has not restarted, so they only look newer than p
-	// because its clock was set back. See passExpected.
+	// If p has already passed, drop the log copies that have lower indexes. The log has not restarted, so they only
+	// look newer than p because its clock was set back. See passExpected.
 	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {
 		g.popExpected(l)
 	}
@@ -169,11 +169,11 @@ func (g *Merger) Applied(p Place) {
 func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
-	case g.discardReplay(&m): // a replay would repeat messages that clients got on earlier connections
+	case g.discardReplay(&m): // a replay of an old message, which clients got on earlier connections
 	// This is a replay too, although a clock that was set back makes it look newer.
 	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began():
 	case g.reaches(l.passed, m.Place), g.isSettled(&m): // the stream copy arrived first
-	case l.expects(m.Place): // both the replica and the leader delivered it
+	case l.expects(m.Place): // a duplicate, since other nodes relay their log copies too
 	default:
 		m.Text, m.logged = nil, true
 		w := g.keep(m)
@@ -241,7 +241,7 @@ func (g *Merger) advance() {
 	}
 }
 
-// step passes one message, and reports whether it could.
+// step passes one message or gives up on one cause, and reports whether it did either.
 func (g *Merger) step() bool {
 	var next *stream
 	var circular bool
@@ -261,7 +261,8 @@ func (g *Merger) step() bool {
 		g.giveUpBefore(&next.waiting[0].Message)
 		g.passFirst(next)
 	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
-		// A stalled node must not block this stream. Nor may a log copy overtake it, as they may share a client.
+		// Another stream is ready. A stalled node must not block it, and a log copy must not overtake it, because both
+		// messages may come from the same client.
 		g.passFirst(g.streams[other])
 	case due != nil:
 		guessed := !due.expected[0].hasPast()
@@ -296,7 +297,8 @@ func (g *Merger) dueLog() (due *logOrder) {
 		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has this or an earlier message
 		// a stream may still deliver what a snapshot skipped
 		case g.lacksPredecessor(&e.Message) && !g.timedOut(e):
-		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards
+		// prefer the older entry, because one client may have written to both shards
+		case due == nil || e.Place.Time < due.expected[0].Place.Time:
 			due = l
 		}
 	}
@@ -304,7 +306,7 @@ func (g *Merger) dueLog() (due *logOrder) {
 		return nil
 	}
 	if !due.expected[0].hasPast() && slices.ContainsFunc(g.streams, g.lacksCause) {
-		return nil // that stream may hold an earlier message from the same client
+		return nil // a stream that awaits a cause may hold an earlier message from the same client
 	}
 	return due
 }
@@ -349,8 +351,8 @@ func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
 	return Cause{}, false
 }
 
-// causesOf returns m's causes. A stream copy lists everything that its node was following when it was sent, which may
-// be long after the write. If the log copy has arrived, its entry's past is therefore used instead.
+// causesOf returns m's causes. A stream copy lists all the causes that its node had when it sent the copy, which may be
+// long after the write. So if a log copy with a past has arrived, causesOf returns that copy's causes instead.
 func (g *Merger) causesOf(m *Message) []Cause {
 	if len(m.Causes) == 0 || !m.placed() || m.logged {
 		return m.Causes
@@ -362,9 +364,9 @@ func (g *Merger) causesOf(m *Message) []Cause {
 	return m.Causes
 }
 
-// precedesStream reports whether m comes before the first waiting message of stream id in the same log. If so, the rest
-// of that stream was sent after m's write, and m's sender followed it only on behalf of other clients before it got to
-// send m. Waiting for it would deadlock the two streams.
+// precedesStream reports whether m comes before the first waiting message of the given stream in the same log. If so,
+// that stream's remaining messages were sent after m's write, so m can list one as a cause only because of its sender's
+// other clients. Waiting for that cause would deadlock the two streams.
 func (g *Merger) precedesStream(m *Message, id uint64) bool {
 	return m.placed() && slices.ContainsFunc(g.streams, func(s *stream) bool {
 		first := s.waiting[0]
@@ -372,7 +374,8 @@ func (g *Merger) precedesStream(m *Message, id uint64) bool {
 	})
 }
 
-// streamWith returns c's stream if c or an earlier message is waiting in it, or else nil.
+// streamWith returns c's stream if c or an earlier message is waiting in it, and c has not been given up on. Otherwise
+// it returns nil.
 func (g *Merger) streamWith(c Cause) *stream {
 	for _, s := range g.streams {
 		if s.id == c.Stream && s.waiting[0].Number <= c.Number && g.overtaken[c.Stream] < c.Number {
@@ -417,7 +420,8 @@ func (g *Merger) readable(m *Message) bool {
 	return g.log(m.Place.Shard).applied.covers(m.Place) || !g.subscribers.ReadLocally(m.Place.Shard)
 }
 
-// isSettled reports whether m has been published from its log, or its subscribers have been disconnected.
+// isSettled reports whether a stream copy of m is no longer needed, because a log has delivered m or no current
+// subscriber can miss it.
 func (g *Merger) isSettled(m *Message) bool {
 	return m.placed() && g.reaches(g.log(m.Place.Shard).settled, m.Place)
 }
@@ -451,14 +455,15 @@ func (g *Merger) push(m *Message) int {
 	return g.subscribers.Push(*m)
 }
 
-// passExpected publishes the log copy of a shard's first expected message.
+// passExpected removes a shard's first expected message, and publishes that log copy. It discards the copy if nobody
+// needs it, and disconnects the subscribers instead if it may be a duplicate or out of order.
 func (g *Merger) passExpected(l *logOrder) {
 	w := g.popExpected(l)
 	m := &w.Message
 	if g.reaches(l.passed, m.Place) { // it is in a gap that was skipped
 		return
 	}
-	if g.skipReplay(m.Place) { // this node has learned the cluster time since the copy arrived
+	if g.skipReplay(m.Place) { // it is historic after all, for example because the cluster time is now known
 		return
 	}
 	// A higher index has already passed, but this message has a later time. Either the log has restarted, or its clock

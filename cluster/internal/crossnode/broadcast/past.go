@@ -14,7 +14,8 @@ import "time"
 type Tail struct {
 	Last uint64 // number of the last message
 
-	// Every message numbered higher than other comes from a write to this shard.
+	// The stream ends with a run of messages from writes to a single shard, which may be empty. The field other is the
+	// number of the last message before that run.
 	shard uint32
 	other uint64
 }

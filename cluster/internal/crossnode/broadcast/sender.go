@@ -34,12 +34,12 @@ type sender struct {
 	kept      []kept // the most recent messages, with no gaps
 	bytes     int    // memory used by kept
 	receivers []receiver
-	waits     []wait        // sorted by number; at most one per client
+	waits     []wait        // sorted by number; WaitTimeout limits how long each one lasts
 	asked     time.Duration // see Hub.Ask
 
 	lastSent   []numberedPlace // the last message sent for each shard
-	lastPlain  uint64          // number of the last forgotten plain message
-	lastPlaced []numberedPlace // the last forgotten message of each shard
+	lastPlain  uint64          // number of the last plain message dropped from kept
+	lastPlaced []numberedPlace // for each shard, the last message dropped from kept
 
 	causes    []Cause           // attached to future messages
 	handovers []pendingHandover // at most one per client
@@ -249,11 +249,11 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 	r.late = r.late && r.number < h.last && now-f.time > WaitTimeout/2
 	if f.flags&lacking != 0 && f.time > r.repeated {
 		r.repeated = now
-		if r.number < h.forgotten() { // under load, every probe is stale by the time its receipt arrives
+		if r.number < h.forgotten() { // more were forgotten since the probe, as is usual under load
 			h.probe(r, now)
 		}
 		for _, k := range h.kept[max(r.number, h.forgotten())-h.forgotten():] {
-			h.ports.Send(from, withoutHolding(k.frame)) // the wait ended when the connection broke
+			h.ports.Send(from, withoutHolding(k.frame)) // the publisher stopped waiting when the connection broke
 		}
 	}
 	byNumber := func(w wait, n uint64) int { return cmp.Compare(w.number, n) }

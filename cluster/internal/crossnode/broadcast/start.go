@@ -37,8 +37,10 @@ func (g *Merger) discardReplay(m *Message) bool {
 }
 
 // unsent reports whether a historic message can still arrive in its stream, because its write was committed or applied
-// late. Otherwise the stream's first probe would have marked it as no longer needed. The log copy must not be published
-// instead, because a sender omits the writes that it received in a snapshot, and those can be arbitrarily old.
+// late. Had it been sent before this node started, the stream's first probe would have marked it as no longer needed.
+//
+// The log copy must not be published in its place, because the message may be arbitrarily old: a node never sends the
+// messages of writes that it received in a snapshot.
 func (g *Merger) unsent(m *Message) bool {
 	return m.hasPast() && !g.isSettled(m) && g.historic(m.Place) && g.subscribers.Hears(m.Stream)
 }
