@@ -65,13 +65,14 @@ type Board struct {
 // other is another node that has blocked clients, or had some recently.
 type other struct {
 	id      NodeID
-	queues  map[Queue][]Ticket // in ascending order; nil after a missed frame
+	queues  map[Queue][]Ticket // in ascending order; nil while the node's tickets are unknown or distrusted
 	number  uint64             // sequence number of its last frame
 	heard   time.Duration
 	askFrom time.Duration // the earliest time at which we may request all of its tickets again
 }
 
-// NewBoard returns an empty Board. random distinguishes its frames from those of the node's earlier processes.
+// NewBoard returns an empty Board. Its frame numbers start at a random value, which distinguishes them from those of
+// the node's earlier processes.
 func NewBoard(links Links, random uint64) *Board {
 	return &Board{links: links, own: map[place]bool{}, number: random}
 }

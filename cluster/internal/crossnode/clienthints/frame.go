@@ -8,11 +8,11 @@ import (
 // NodeID identifies a member.
 type NodeID = [20]byte
 
-// Links carries frames to the other members. Frames arrive in order, but may be lost.
+// Links carries frames to the other members. Frames may be lost, but usually arrive in order.
 type Links interface {
 	// Peers returns the other members that understand hints.
 	Peers() []NodeID
-	// Holders returns the peers that have a replica of the shard that owns a hash slot.
+	// Holders returns the peers that are assigned a replica of the shard that owns a hash slot.
 	Holders(slot int) []NodeID
 	// Send sends a frame, which must not be modified afterwards.
 	Send(to NodeID, frame []byte)
