@@ -5,7 +5,8 @@ import (
 	"duva/cache/lua"
 )
 
-// limits is every script's budget. It is the same on all nodes, so a runaway script stops at the same point everywhere.
+// limits is the largest budget that a script can have. It is the same on all nodes, so a runaway script stops at the
+// same point everywhere.
 var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 
 // liveLevel is the first feature level at which scripts run with lua.Limits.Live.
@@ -38,8 +39,9 @@ const discountLevel = 12
 // usualDiscount is the divisor applied to the work of most commands.
 const usualDiscount = 3
 
-// discountOf returns the divisor applied to a command's work. It is lower if the work estimate has less safety margin,
-// or if the estimate also serves to limit the memory of published messages.
+// discountOf returns the divisor applied to a command's work. It is below usualDiscount for commands whose work
+// estimate has little safety margin, and for PUBLISH and SPUBLISH, whose price also limits the memory of queued
+// messages.
 func discountOf(cmd *cache.Command) int {
 	switch cmd.Name {
 	case "sunion", "sunionstore", "keys", "scan":
@@ -52,7 +54,8 @@ func discountOf(cmd *cache.Command) int {
 	return usualDiscount
 }
 
-// spend charges command work to the script's budget. It panics if the script must stop; see lua.State.Spend.
+// spend charges command work to the script's budget, except below level 4. It panics if the script must stop; see
+// lua.State.Spend.
 func (e *Engine) spend(work cache.Work) {
 	if !e.legacy {
 		e.spendDiscounted(work*(lua.Step/stepWork), e.discount)

@@ -52,7 +52,7 @@ func (q ChannelQuery) List(of Channels) ChannelList {
 
 // listKeeper is optionally implemented by Channels to cache the full list.
 type listKeeper interface {
-	// KeptList returns the result of list, perhaps from an earlier call if no subscription has changed since.
+	// KeptList returns the result of calling list. It may reuse an earlier result if no subscription has changed since.
 	KeptList(list func() ChannelList) ChannelList
 }
 
@@ -193,7 +193,8 @@ func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 // countingLevel is the first feature level at which PUBLISH in a script counts subscribers.
 const countingLevel = 5
 
-// receivers returns how many subscribers a message will reach, or 0 if the script doesn't use that number.
+// receivers returns how many subscribers a message will reach. It returns 0 below countingLevel, and may do so if the
+// script has no use for the number.
 func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 	if e.call.Below(countingLevel) || e.conditions.Channels == "" && (e.logged || !e.mayCount) {
 		return 0
@@ -214,9 +215,10 @@ func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 	return int64(n)
 }
 
-// countsForReply reports whether the script may return the result of PUBLISH, does nothing else with it, and has no
-// ChannelList. The count then cannot affect any keys, so only the client's node computes it, after the script ends.
-// Until then, the script sees a placeholder; see Engine.countPlaceholder.
+// countsForReply reports whether subscribers are counted only for the reply, after the script ends. That is possible if
+// the script has no ChannelList and does nothing with the result of PUBLISH but return it. The count then cannot affect
+// any keys, so only the node that replies needs it. Until the script ends, it sees a placeholder; see
+// Engine.countPlaceholder.
 func (e *Engine) countsForReply(script *Script) bool {
 	asks := script.facts.queries != nil && !script.facts.usesCounts && e.conditions.Channels == "" && e.scout == nil
 	return asks && e.store.Receivers != nil && e.marks&cache.Unheard == 0 && !e.call.Below(countingLevel)
@@ -248,7 +250,8 @@ func publish(e *Engine, args [][]byte, out *resp.Reply) {
 	out.Int(e.receivers(PlainChannels, args[1]))
 }
 
-// publishShard implements SPUBLISH. In a cluster, only the leader of the channel's shard has subscribers.
+// publishShard implements SPUBLISH. In a cluster, only the leader of the channel's shard has subscribers, so the
+// channel must be in the script's shard or, for a script without keys, in a shard that this node leads.
 func publishShard(e *Engine, args [][]byte, out *resp.Reply) {
 	if channel := e.key(args[1]); e.bounded && !e.inShard(&channel) && (len(e.call.Keys) > 0 || !e.space.Has(&channel) || !e.space.Leads(&channel)) {
 		out.Error("ERR " + errNotLocal)

@@ -120,7 +120,8 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		e.sweep.noteScan(cmd, r.rest)
 	}
 	v := r.value(0)
-	if cap(e.flat) > resp.PieceBytes { // free it for the next reply or the script's result
+	// Drop a large buffer, because the next reply or the script's result may need the memory.
+	if cap(e.flat) > resp.PieceBytes {
 		e.flat = nil
 	}
 	if r.err != nil {
@@ -163,7 +164,7 @@ func (e *Engine) find(args [][]byte) *cache.Command {
 	return cmd.AtLevel(level)
 }
 
-// count audits a command, and adds it to the statistics if this node received the script from the client.
+// count audits a command, and adds it to the statistics unless this node is only replaying the script from a log.
 func (e *Engine) count(cmd *cache.Command, outcome Outcome) {
 	e.audit(cmd, outcome)
 	if e.store.Count != nil && e.marks&cache.Unheard == 0 {
@@ -203,7 +204,8 @@ func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bo
 		return d, false
 	}
 	checked := len(args)
-	if cmd.Flags&cache.PubSub == 0 && !e.call.Below(discountLevel) { // values are never matched against ACL rules
+	// Charge only for the command name and the keys, because values are never matched against ACL rules.
+	if cmd.Flags&cache.PubSub == 0 && !e.call.Below(discountLevel) {
 		keys, _ := cmd.CountKeys(args)
 		checked = min(checked, 1+max(keys, 0))
 	}
@@ -390,7 +392,9 @@ func (e *Engine) replyBytes() []byte {
 		return e.reply.Buf
 	}
 	e.flat = e.reply.AppendTo(slices.Grow(e.flat[:0], e.reply.Len()))
-	if resp.Kind(e.flat[0]) != resp.KindError { // otherwise a long reply would be in memory three times
+	// Release e.reply, or a long reply would be in memory three times, counting e.flat and the Lua values. An error
+	// is kept for noteFailure.
+	if resp.Kind(e.flat[0]) != resp.KindError {
 		e.reply.Recycle()
 	}
 	return e.flat

@@ -18,29 +18,30 @@ import (
 //
 // The zero value describes a user with all permissions on a server without origins.
 type Conditions struct {
-	User    string // user name, if the user is restricted
-	Rules   string // that user's ACL rules; see Store.Rights
+	User    string // the user that Rules applies to
+	Rules   string // the ACL rules of a restricted user; see Store.Rights
 	Debug   bool   // the client may use DEBUG
 	Origins Origins
 
 	// OneDatabase is set in a cluster whose nodes have not agreed on the number of databases.
 	OneDatabase bool
 
-	// ExpectsAll is set if the client treats a sharded cluster as a single server. The script must then not mistake its
-	// shard's keys for the whole keyspace. It is false below level 6, because older nodes would ignore it.
+	// ExpectsAll is set if the client treats the cluster as a single server, but the script may see only some of the
+	// keys. A scan that would miss keys then fails. Cluster members don't set it below level 6, because older nodes
+	// would ignore it.
 	ExpectsAll bool
 
 	// Followed is set if database 0 must not be swapped, because its keys would then miss changes to their origin rows.
 	Followed bool
 
-	// Channels holds the channels selected by Needs.Channels, if the script is logged or other nodes have subscribers.
-	// Other scripts use Store.Channels.
+	// Channels holds the channels selected by Needs.Channels, if the script is logged or has to count subscribers on
+	// other nodes. Other scripts use Store.Channels.
 	Channels ChannelList
 
 	// Info holds the sections selected by Needs.Sections. It is empty below level 6, because older nodes can't read it.
 	Info InfoSections
 
-	anchored bool // replaces anchorMark in a log entry
+	anchored bool // the call has an anchor (see anchor.go); in a log entry, this replaces anchorMark
 }
 
 // Empty reports whether no condition is set.
@@ -183,7 +184,7 @@ type origin struct {
 	behind  bool
 }
 
-// guardName is the cache key for a guard.
+// guardName identifies a guard in Engine.guards.
 type guardName struct {
 	rules   string
 	origins Origins
@@ -217,8 +218,8 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	return g
 }
 
-// behindLevel is the first feature level at which scripts cannot flush write-behind keys. The leader cannot predict
-// such a flush, so the next writes in the log would compute their results from missing keys.
+// behindLevel is the first feature level at which scripts cannot flush write-behind keys. The leader cannot tell in
+// advance that a script will flush them, so the writes that follow it in the log would find their keys missing.
 const behindLevel = 5
 
 // followedLevel is the first feature level at which all nodes honor Conditions.Followed.
@@ -256,12 +257,12 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	return e.checkPatterns(c)
 }
 
-// patternsLevel is the first feature level at which SORT's BY and GET patterns cannot refer to an origin key that was
-// never loaded.
+// patternsLevel is the first feature level at which a SORT fails if its BY or GET pattern refers to an origin key that
+// is neither cached nor in KEYS.
 const patternsLevel = 6
 
-// checkPatterns returns the error for a SORT that breaks the rule of patternsLevel, or "". If the call has a Rehearsal,
-// SORT checks this itself.
+// checkPatterns returns an error if a SORT pattern refers to an origin key that is neither cached nor in KEYS.
+// Otherwise it returns "". If the call has a cache.Rehearsal, SORT checks this itself.
 func (e *Engine) checkPatterns(c *cache.Call) (errText string) {
 	if c.Rehearsal != nil || e.call.Below(patternsLevel) {
 		return ""
@@ -273,7 +274,8 @@ func (e *Engine) checkPatterns(c *cache.Call) (errText string) {
 		e.spend(1)
 		line := e.guard.originOf(k.Bytes)
 		if line != nil && !e.space.Exists(0, &k, c.Now) && !e.declares(k.Bytes) {
-			errText = max(errText, line.undeclared()) // neither the error nor the work may depend on set order
+			// Replicas visit a set's elements in different orders, so use max to pick the same error on all.
+			errText = max(errText, line.undeclared())
 		}
 		return errText != ""
 	})

@@ -16,7 +16,7 @@ import (
 // they depend on the process's hash seed, its memory, its settings or the reads that it has served. Logged scripts get
 // deterministic versions of those commands instead.
 
-// deterministicCommand runs a call so that its reply depends only on the contents of the keys.
+// deterministicCommand runs a call so that its reply is the same on all replicas.
 type deterministicCommand func(e *Engine, c *cache.Call)
 
 // deterministicCommands has the replacement for each cache command whose normal reply is nondeterministic.
@@ -40,7 +40,8 @@ var deterministicCommands = map[string]deterministicCommand{
 // replicas.
 const pagedLevel = 5
 
-// paged returns a command that relies on package cache to be deterministic. Below pagedLevel, it calls earlier instead.
+// paged returns a command that relies on package cache to be deterministic. Below pagedLevel, it calls the given
+// command instead.
 func paged(earlier deterministicCommand) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		if c.Below(pagedLevel) {
@@ -92,7 +93,7 @@ func sortedKeys(e *Engine, c *cache.Call) {
 // keysInSlot implements CLUSTER GETKEYSINSLOT slot count.
 func keysInSlot(e *Engine, c *cache.Call) {
 	count, valid := cache.ParseInt(c.Args[3])
-	if valid && count >= 0 { // otherwise the command fails
+	if valid && count >= 0 { // let the command reject an invalid count
 		c.Args = append(c.Args[:3:3], everything)
 	}
 	if names, ok := e.sortedNames(c); ok {
@@ -160,7 +161,7 @@ func deterministicScan(e *Engine, c *cache.Call) {
 	}
 	options := c.Args[2:]
 	if name := strconv.Itoa(c.DB) + string(resp.AppendCommand(nil, options...)); cursor == 0 || name != e.scan.options {
-		if len(options)%2 == 0 { // otherwise the command fails
+		if len(options)%2 == 0 { // let the command reject an option without a value
 			c.Args = slices.Concat(c.Args[:1], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), everything})
 		}
 		all, ok := e.decoded(c)
@@ -212,7 +213,7 @@ func (it *iteration) page(cursor uint64, count int64) (keys []scanned, next uint
 // through a large set would differ between nodes.
 func (e *Engine) scanAll(c *cache.Call) {
 	options, width := slices.Clone(c.Args[3:]), 2
-	for at := 0; at < len(options) && !e.legacy; at += 2 { // sorting needs the scores
+	for at := 0; at < len(options) && !e.legacy; at += 2 { // drop NOSCORES, because sorting needs the scores
 		if cache.Is(options[at], "noscores") {
 			options, width, at = slices.Delete(options, at, at+1), 1, at-2
 		}
@@ -237,8 +238,8 @@ func (e *Engine) scanAll(c *cache.Call) {
 	e.reply.Value(reply)
 }
 
-// portrayed returns a command that replies from its key's cache.Portrait. The normal command runs first, to check the
-// arguments and to handle a missing key.
+// portrayed returns a command that builds its reply from the key's cache.Portrait, a description that is the same on
+// all replicas. The normal command runs first, to check the arguments and to handle a missing key.
 func portrayed(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		e.runOnKeys(c)
@@ -261,8 +262,8 @@ func deterministicUsage(e *Engine, c *cache.Call) {
 	portrayed(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
 }
 
-// sampledLevel is the first feature level at which MEMORY USAGE and OBJECT ENCODING read only a sample of a large
-// value.
+// sampledLevel is the first feature level at which MEMORY USAGE and OBJECT ENCODING in a logged script read only a
+// sample of a large value.
 const sampledLevel = 6
 
 // minSamples is the sample size, unless the SAMPLES option asks for more.

@@ -24,7 +24,8 @@ func (e *Engine) noteFailure() {
 	}
 }
 
-// settleErrors counts the script's last error, unless it is also the script's reply, which starts at from.
+// settleErrors counts the script's last error, unless it is also the script's reply. The argument from marks the start
+// of that reply.
 func (e *Engine) settleErrors(reply *resp.Reply, from resp.Mark) {
 	if len(e.errorCode) == 0 {
 		return

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// Limits on each pool. When one is exceeded, the store evicts the least recently used half of that pool. Clients resend
-// a script when they get NOSCRIPT, as they do after a restart.
+// Limits on each of the store's two pools. When one is exceeded, the store evicts the least recently used half of that
+// pool. Clients resend a script when they get NOSCRIPT, as they do after a restart.
 const (
 	maxScripts = 50_000   // each uses entryBytes in addition to its source
 	maxTexts   = 64 << 20 // total bytes of source
@@ -27,7 +27,7 @@ func (p *pool) memory() int64       { return int64(p.bytes + p.texts*entryBytes)
 type entry struct {
 	text   string
 	digest [sha1.Size]byte
-	kept   bool         // belongs to the pool Store.kept
+	kept   bool         // in Store.kept, the pool for SCRIPT LOAD
 	used   atomic.Int64 // value of Store.added at the last use
 
 	script      *Script // nil if it must be recompiled
@@ -37,15 +37,15 @@ type entry struct {
 // entryBytes is the memory used by an entry and its slots in the store's maps.
 const entryBytes = 160
 
-// touch marks a script as recently used. It writes to memory only if a script has been added since the last use.
+// touch marks a script as recently used. It skips the write unless Store.added has changed since the last use.
 func (s *Store) touch(e *entry) {
 	if now := s.added.Load(); e.used.Load() != now {
 		e.used.Store(now)
 	}
 }
 
-// add stores a script. If it is already stored and keep is set, it moves to the kept pool. add returns the store's
-// Script for text.
+// add stores a script, and returns the store's Script for text. If keep is set, the script goes into the pool for
+// SCRIPT LOAD, even if it is already in the other one.
 func (s *Store) add(text string, script *Script, keep bool) *Script {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -76,7 +76,7 @@ func (s *Store) add(text string, script *Script, keep bool) *Script {
 const minScripts = 500
 
 // LimitTexts limits the memory of script sources that did not come from SCRIPT LOAD. With 0, only the pool's own limits
-// apply. Above the limit, the store evicts the least recently used eighth, but keeps 500 scripts.
+// apply. Above the limit, the store evicts the least recently used eighth, but keeps at least 500 scripts.
 func (s *Store) LimitTexts(bytes int64) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()

@@ -8,8 +8,8 @@ import (
 )
 
 // facts is the result of static analysis: what any run of a script might do. It is derived from lua.Outline, so it may
-// overestimate but never misses anything. Facts affect what a node writes to a log, but never how an entry is applied,
-// so a later release is free to make them more precise.
+// overestimate. It misses nothing, except for the SORT calls that addSort skips. Facts affect what a node writes to a
+// log, but never what an entry does to the keys, so a later release is free to make them more precise.
 type facts struct {
 	store *Store
 	loops bool
@@ -76,7 +76,7 @@ func (f *facts) may(h behaviors, args [][]byte) bool {
 // plainSet is the number of words in a SET without options.
 const plainSet = 3
 
-// behaviorsOf returns the behaviors of cmd, which may be nil. options is true if it may have more than plainSet words.
+// behaviorsOf returns the behaviors of cmd, which may be nil. For SET, options says whether the call may have options.
 func behaviorsOf(cmd *cache.Command, options bool) (h behaviors) {
 	if cmd == nil {
 		return 0 // the call will fail

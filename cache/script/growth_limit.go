@@ -8,7 +8,8 @@ import (
 	"duva/cache/lua"
 )
 
-// growth enforces the running script's memory limit, which is called its bound.
+// growth enforces the running script's memory limit, which is called its bound. The memory that the script may still
+// use is its room.
 type growth struct {
 	cache.Gain
 	bound cache.Mebibytes // 0 if unlimited
@@ -50,8 +51,8 @@ func (e *Engine) beginGrowth() {
 	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
 	g.bound = usable // for the error message
-	// A reply longer than maxReply aborts the script. Such a reply is also larger than the script's remaining room, so
-	// a replica that copies less of the reply aborts the script too.
+	// maxReply limits the size of a command's reply. Replicas may truncate a longer reply at different lengths, but
+	// what remains still exceeds the script's memory, so they all abort the script.
 	maxReply := limits.Bytes
 	g.peakRoom, g.reported = g.Room(), 0
 	if g.peakRoom != 0 {
@@ -73,7 +74,7 @@ func (e *Engine) reportGrowth() {
 	}
 	room := g.Room()
 	g.peakRoom = max(g.peakRoom, room) // the first write increases the room
-	// An unlimited tolerance keeps Held from recounting live values, which would cost the script steps.
+	// Passing the maximum tolerance keeps Held from recounting live values, which would be charged to the script.
 	taken := g.peakRoom - room + e.state.Held(math.MaxInt64)
 	if taken >= g.reported+reportedGrowth {
 		g.reported = taken

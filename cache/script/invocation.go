@@ -7,10 +7,10 @@ import (
 	"duva/cache"
 )
 
-// Invocation holds per-call state for a script that has Conditions, or whose commands must be tracked, traced or
-// audited. Other calls don't need one; see [Script.Row].
+// Invocation holds per-call state, such as a script's Conditions and the commands that were traced or audited. Most
+// calls don't need one, and use [Script.Row] instead.
 //
-// A row is the *cache.Command that a cache.Call runs. An Invocation belongs to the owner of the call that uses its row.
+// A row is the *cache.Command that a cache.Call runs. Only the current owner of that call may access its Invocation.
 type Invocation struct {
 	Script     *Script
 	Conditions Conditions
@@ -25,7 +25,7 @@ type Invocation struct {
 
 	traced int // bytes in Trace
 	row    cache.Command
-	shared *cache.Command // the script's own row, of which the row field is a copy
+	shared *cache.Command // the result of Script.Row, which the row field is copied from
 }
 
 // Traced is a command that a script has run.

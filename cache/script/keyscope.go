@@ -7,8 +7,9 @@ import (
 	"duva/cache"
 )
 
-// bound decides whether the script that is about to run is restricted to one shard. A replicated cluster becomes
-// sharded when its only shard splits, which all replicas apply at the same log position.
+// bound decides whether the script that is about to run is restricted to one shard. That is the case in a sharded
+// cluster, and in a replicated cluster once its only shard has split. All replicas apply the split at the same log
+// position, so they agree.
 func (e *Engine) bound(script *Script) {
 	layout := e.space.Layout()
 	e.bounded = e.sharded || layout.Numbers() > layout.Shards
@@ -18,7 +19,8 @@ func (e *Engine) bound(script *Script) {
 	}
 }
 
-// strays reports whether a call may use a key outside the slot of the script's first key.
+// strays reports whether a call may use a key outside the slot of the script's first key or, if the script has no keys,
+// outside the home shard.
 func (e *Engine) strays(c *cache.Call) bool {
 	var first []byte
 	switch scope := c.Cmd.Scope; {

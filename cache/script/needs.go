@@ -39,13 +39,13 @@ func (s *Script) Mentions(args [][]byte) (pubsub, debug bool) {
 	return pubsub, s.facts.behaviors&debugs != 0 || s.facts.named != nil && named("debug")
 }
 
-// The commands whose replies depend on server state.
+// The commands whose replies come from the server state that Needs describes.
 var (
 	countingCommands   = []string{"publish", "spublish", "pubsub"}
 	describingCommands = []string{"info", "lastsave"}
 )
 
-// query is a call site that may run one of those commands and use its reply.
+// query is a call site that may query server state. facts.sorts uses the same type for the sites that may run SORT.
 type query struct {
 	name, first, rest lua.Operand
 	minWords          int  // the command has at least this many words
@@ -105,7 +105,8 @@ func (f *facts) needs(in input) (n Needs) {
 		}
 	}
 	if n.Channels.All && !f.usesCounts && f.store.Receivers != nil {
-		n.Channels = ChannelQuery{} // see Engine.countsForReply
+		// Subscribers are counted after the script ends instead; see Engine.countsForReply.
+		n.Channels = ChannelQuery{}
 	}
 	if !slices.ContainsFunc(n.Sections, func(s string) bool { return !describesRole(s) }) {
 		n.Sections = nil

@@ -8,7 +8,7 @@ import (
 // ownCommand is the engine's own implementation of a command that scripts may call, but package cache does not run.
 type ownCommand func(e *Engine, args [][]byte, out *resp.Reply)
 
-// legacyCommands are the engine's own commands for calls below level 4.
+// legacyCommands are the commands that the engine implements at every level, including those below 4.
 var legacyCommands = map[string]ownCommand{
 	"ping":    ping,
 	"echo":    func(_ *Engine, args [][]byte, out *resp.Reply) { out.Bulk(args[1]) },
@@ -17,7 +17,8 @@ var legacyCommands = map[string]ownCommand{
 	"publish": publish,
 }
 
-// ownCommands are the additional ones from level 4 on. Any other command unknown to the cache goes to Store.Server.
+// ownCommands are the commands that the engine also implements from level 4 on. Other allowed commands that package
+// cache does not implement go to askServer.
 var ownCommands = map[string]ownCommand{
 	"spublish":             publishShard,
 	"pubsub|channels":      listChannels(PlainChannels),

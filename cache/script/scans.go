@@ -19,7 +19,7 @@ func (e *Engine) missesKeys(c *cache.Call) bool {
 	return !fixed || !e.inShard(&key)
 }
 
-// noteMissedKeys calls MissedKeys if this node received the script from the client.
+// noteMissedKeys calls MissedKeys, unless this node is only replaying the script from a log.
 func (e *Engine) noteMissedKeys(failed bool) {
 	if e.MissedKeys != nil && e.marks&cache.Unheard == 0 {
 		e.MissedKeys(failed)

@@ -19,9 +19,10 @@ func (f *facts) addSort(site lua.Site) {
 	}
 }
 
-// SortPatterns returns the arguments that a call may pass to a SORT with BY or GET, at the sites that addSort found. If
-// they can refer to origin keys, the call needs a cache.Rehearsal. Any other SORT, like other commands, can only use
-// origin keys that are cached or in KEYS.
+// SortPatterns returns the arguments that a call may pass to a SORT with BY or GET, or "*" if they are unknown. If they
+// can refer to origin keys, those keys are loaded first, with the help of a dry run (see cache.Rehearsal).
+//
+// Only the sites that addSort recorded count. Any other SORT can only use origin keys that are cached or in KEYS.
 func (in *Invocation) SortPatterns(args [][]byte) []string { return in.Script.SortPatterns(args) }
 
 // SortPatterns is [Invocation.SortPatterns].

@@ -12,8 +12,8 @@ import (
 )
 
 // A sweep is a script call without KEYS that scans for keys and deletes them. At level 10, a sharded cluster runs it
-// once per shard; for later levels, see sweep_single.go. Each per-shard run, or part, is an ordinary anchored call
-// whose anchor starts with sweepAnchor:
+// once per shard; for later levels, see sweep_single.go. Each per-shard run, or part, is routed by an added key called
+// its anchor (see anchor.go), which starts with sweepAnchor:
 //
 //	EVAL text 0 page:*   ->   EVAL \x7ftext 1 \x7fsweep{3560} page:*, ...
 //
@@ -36,8 +36,8 @@ const (
 	errSweepReplies  = errSweep + "it must return a number or a list if its replies differ between them"
 )
 
-// repeatableWrites are the writes that are safe to run twice. After a leader change, two masters can sweep the same
-// shard.
+// repeatableWrites are the only writes that a part may make. They are safe to run twice, which matters because two
+// masters can sweep the same shard after a leader change.
 var repeatableWrites = []string{
 	"del", "unlink", "getdel", "delex", "delifeq", "hdel", "hgetdel", "srem", "xdel",
 	"zrem", "zremrangebyscore", "zremrangebylex",
@@ -50,10 +50,10 @@ type sweepPart struct {
 	// forecast is set in a cluster that has not split yet. The rules then refuse nothing, and only predict whether a
 	// split would break the script.
 	forecast bool
-	blank    []byte // for a forecast, the text of Sweep.blank
+	blank    []byte // for a forecast, the string that the script returns if its scans find nothing
 
-	// single is set when forecasting a SingleSweep. A split only breaks such a script if it needs a slot and either
-	// uses keys outside the home shard or breaks a rule.
+	// single is the cluster's layout if the forecast is for a SingleSweep, and nil otherwise. A split breaks such a
+	// script only if needsSlot is set, and the script either uses keys outside the home shard or breaks a rule.
 	single    *cache.Layout
 	needsSlot bool // the script ran a command that can't be split across shards; see func needsSlot
 	spread    bool // the script found or used a key outside the home shard
@@ -178,14 +178,16 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 }
 
 // endSweep appends a part's report, except for the result. It returns an error to send instead of the result, or "".
-// failed is true if the script ended with an error.
+// For a forecast, it only reports whether a split would break the script. failed is true if the script ended with an
+// error.
 func (e *Engine) endSweep(results []lua.Value, failed bool) (errText string) {
 	p, out := e.sweep, e.call.Reply
 	if p.cursor != "" && !failed {
 		p.errText = cmp.Or(p.errText, errSweepCursor)
 	}
 	if p.single != nil {
-		if e.mayStray && p.needsSlot && (p.spread || p.errText != "") { // a cursor can't outlive its SingleSweep
+		// errText includes an unfinished scan, whose cursor would be useless once the SingleSweep has ended.
+		if e.mayStray && p.needsSlot && (p.spread || p.errText != "") {
 			e.stray()
 		}
 		return ""
@@ -228,7 +230,7 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 		e.tagged = plan.Pattern
 		switch {
 		case e.tagged != nil, e.bounded:
-		case plan.Scans && e.logged && !e.call.Below(singleSweepLevel): // only an entry knows the cluster's level
+		case plan.Scans && e.logged && !e.call.Below(singleSweepLevel): // only a logged call knows the cluster's level
 			e.sweep = &sweepPart{forecast: true, single: e.space.Layout(), needsSlot: plan.publishes}
 		case plan.Sweep != nil:
 			e.sweep = &sweepPart{forecast: true, blank: plan.Sweep.blank.Text}

@@ -17,8 +17,8 @@ const singleSweepLevel = 11
 
 // Anchor prefixes. Each is followed by a hash tag.
 const (
-	askAnchor   = "\x7fask"   // the script may scan; the reply is the shard's end slot, then the result
-	writeAnchor = "\x7fwrite" // behaves like any other anchor, so it also works at level 10
+	askAnchor   = "\x7fask"   // the script may scan; the reply is the end of the shard's slot range, then the result
+	writeAnchor = "\x7fwrite" // permits no scans, so it also works at level 10
 	slotAnchor  = "\x7fslot"  // the script may run the scans whose digests follow the tag
 )
 
@@ -47,7 +47,7 @@ func (q keyQuery) digest() string {
 	return Digest(resp.AppendCommandString(nil, strconv.Itoa(q.db), q.pattern, q.kind))
 }
 
-// anchoredBy reports whether the running script's anchor has the prefix word.
+// anchoredBy reports whether the running script's anchor has the given prefix, and prefixes are in effect.
 func (e *Engine) anchoredBy(word string) bool {
 	return e.conditions.anchored && e.bounded && !e.call.Below(singleSweepLevel) &&
 		bytes.HasPrefix(e.call.Keys[0].Bytes, []byte(word))
@@ -67,7 +67,8 @@ func (e *Engine) beginRequest() {
 	}
 }
 
-// splitSinceTrial reports whether the shard's end slot differs from the one pinned in the anchor; see SingleSweep.Pin.
+// splitSinceTrial reports whether the shard has split since the sweep's dry run. If the anchor records where the
+// shard's slot range ended then (see SingleSweep.Pin), a different end means a split.
 func (e *Engine) splitSinceTrial() bool {
 	anchor := e.call.Keys[0]
 	_, digits, _ := bytes.Cut(anchor.Bytes, []byte("}"))

@@ -25,7 +25,7 @@ func (*Sweep) Part(args [][]byte, tag string) [][]byte {
 }
 
 // Add records the reply to a part, and returns the end slot (exclusive) of the shard that it covered. ok is false if
-// that shard's leader has not reached sweepLevel yet.
+// the reply is not a report, which happens if that shard's leader has not reached sweepLevel yet.
 func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 	report := reply.List
 	if len(report) != reportLength || string(report[0].Text) != sweepAnchor {
@@ -39,7 +39,8 @@ func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 	result := report[reportResult]
 	empty := has(reportComplete) && !has(reportFound)
 	switch failed := result.Err() != ""; {
-	case equal(result, s.blank) && (empty || !failed): // DEL unpack(keys) may fail in an empty shard
+	// Ignore a blank result, even an error that is only due to an empty shard, as from DEL with no keys.
+	case equal(result, s.blank) && (empty || !failed):
 	case failed:
 		s.errText = cmp.Or(s.errText, result.Err())
 	default:
@@ -55,9 +56,9 @@ func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 // Wrote reports whether a part has run a write.
 func (s *Sweep) Wrote() bool { return s.wrote }
 
-// OnlyScanned reports whether no part used a key, although the result may depend on the scans. The script was then not
-// a sweep, and had no effect. The caller should run it unmodified, which gives the exact result if such a run sees all
-// keys (seesAll), and an error otherwise.
+// OnlyScanned reports whether the caller should run the script again, unmodified, because no part used a key and the
+// merged reply may be wrong. The parts have then had no effect. The new run gives the exact result if it sees all keys
+// (seesAll), and an error otherwise.
 func (s *Sweep) OnlyScanned(seesAll bool) bool {
 	switch {
 	case s.used:

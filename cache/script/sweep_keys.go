@@ -25,7 +25,7 @@ type sweptKey struct {
 type keyContent struct {
 	kind     string // the reply to TYPE
 	deadline int64  // the reply to PEXPIRETIME
-	content  []byte // the DUMP if known is wholeContent, otherwise the answers in RESP; see sweep_questions.go
+	content  []byte // the DUMP if the key was read in full, otherwise its answers in RESP; see sweep_questions.go
 	bytes    int64  // how much of SingleSweep.held is for content
 }
 
@@ -127,7 +127,7 @@ func (s *SingleSweep) charge(k *sweptKey) {
 // keyUse records what a trial has done with a key.
 type keyUse struct {
 	writes  *keyWrite   // the latest write, or nil
-	removed questionSet // for a stand-in: the questions whose elements the script has removed
+	removed questionSet // for a stand-in: the removals that the script has made; see sweep_questions.go
 	needs   detail
 	local   bool // the key was copied or deleted, so the private keyspace is authoritative
 }

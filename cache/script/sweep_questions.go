@@ -18,11 +18,11 @@ import (
 //	SREM k a b   ->   SISMEMBER k a, SISMEMBER k b
 //
 // A script usually treats all its keys alike, so a sweep has one list of questions, and each key holds the answers to a
-// prefix of that list. Like a DUMP, a key's answers describe a single instant. Any reply that they cannot determine
-// exactly needs wholeContent.
+// prefix of that list. Like a DUMP, a key's answers describe a single instant. If they cannot determine a reply
+// exactly, the whole value is copied.
 
-// The whole value is copied instead if one of the first four limits is exceeded. It is also copied if it is within the
-// last two, because questions about a small value would cost more than the copy.
+// Limits on questions. If one of the first four is exceeded, the whole value is copied instead. The last two define a
+// small value, which is always copied, because questions about it would cost more than the copy.
 const (
 	maxQuestions      = 32 // the bits of a questionSet
 	maxQuestionBytes  = 1024
@@ -71,7 +71,8 @@ func (set questionSet) has(place int) bool { return set&(1<<place) != 0 }
 // long or an error.
 func questionFunctions() string {
 	text := "local reads = {}\n"
-	for _, name := range slices.Sorted(maps.Keys(kindOfReads)) { // a computed command name would count as a write
+	// With a computed command name, the script would count as one that writes.
+	for _, name := range slices.Sorted(maps.Keys(kindOfReads)) {
 		text += fmt.Sprintf("function reads.%s(...) return redis.pcall('%[1]s', ...) end\n", name)
 	}
 	return text + fmt.Sprintf(`local questions, at = {}, 2
@@ -123,11 +124,11 @@ func (s *SingleSweep) appendQuestions(args [][]byte) [][]byte {
 	return args
 }
 
-// allAnswers returns the detail of a key that has answers to all current questions.
+// allAnswers returns the level of detail at which a key has answers to all current questions.
 func (s *SingleSweep) allAnswers() detail { return typeAndTTL + detail(len(s.questions)) }
 
-// ask finds or adds a question, and returns it with the detail that includes its answer. If adding it would exceed a
-// limit, ask returns wholeContent.
+// ask finds or adds a question. It returns a set with just that question, and the level of detail that includes its
+// answer. If adding it would exceed a limit, ask returns wholeContent.
 func (s *SingleSweep) ask(read string, arguments ...[]byte) (questionSet, detail) {
 	place := slices.IndexFunc(s.questions, func(q question) bool {
 		return q.read == read && slices.EqualFunc(q.arguments, arguments, bytes.Equal)
@@ -157,7 +158,8 @@ func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (as
 	switch kind := kindOfReads[read]; {
 	case kind == "", s.engine.reply.Proto == 3:
 		return 0, wholeContent
-	case !k.listed: // no scan returned it; it probably indexes the scanned keys, and would need a question for each
+	// A key that no scan returned is probably an index of the scanned keys, and would need a question for each.
+	case !k.listed:
 		return 0, wholeContent
 	case k.hasStandIn() && k.kind != kind && kind == "string":
 		return 0, wholeContent
@@ -167,7 +169,8 @@ func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (as
 		return s.ask(read)
 	}
 	for place, q := range s.questions {
-		if t.useOf(k).removed.has(place) && !(removal.byName && q.read == read) { // the answer may be outdated
+		// An earlier removal from this key may have changed the answer.
+		if t.useOf(k).removed.has(place) && !(removal.byName && q.read == read) {
 			return 0, wholeContent
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"duva/resp"
 )
 
-// A SingleSweep sends its requests to shards as scripts, each with an anchor key that routes it; see anchor.go. That
-// way they wait for a leader, are forwarded and are logged like any other script, and they can select a database. Every
-// request handles a shard that has split since the request was planned.
+// A SingleSweep lists, reads and writes keys by sending scripts to the shards, each with an anchor key that routes it;
+// see anchor.go. That way these requests wait for a leader, are forwarded and are logged like any other script, and
+// they can select a database. Each of them copes with a shard that has split since the request was planned.
 
 // Estimates of a sweep's memory use.
 const (
@@ -105,7 +105,8 @@ func wantedWord(wanted detail) string {
 // writeScript applies writes to keys that are still in their expected state. Its arguments are the questions, followed
 // by groups of keys that get the same writes. A group consists of the database, the expected state, the number of
 // answers in that state (or 0), the key count, the write count, the key names, and the writes, each preceded by its
-// word count. The script returns one status letter per key; see keyWritten.
+// word count. The script returns one status letter per key; see keyWritten. If a write fails, it returns an array with
+// the error instead.
 var writeScript = []byte(keyFunctions + questionFunctions() + writeFunctions() + `
 local function check(key, expected, asked)
 	local kind = redis.pcall('type', key)
@@ -151,8 +152,8 @@ const (
 	keyMoved    = 'm' // to another shard
 )
 
-// writeFunctions returns Lua code for a table with one function per write. A computed command name would be more
-// expensive; see Needs.
+// writeFunctions returns Lua code for a table with one function per write. If the script computed command names
+// instead, the node might have to collect server state for it; see Needs.
 func writeFunctions() string {
 	text := "local writes = {}\n"
 	for _, name := range repeatableWrites {
@@ -191,9 +192,9 @@ func (s *SingleSweep) requestLists(queries []keyQuery) {
 	}
 }
 
-// requestKeys fetches the key details that trial t was missing. A guessed reply can stop each trial at its first
-// unknown key, so from the second round on, the same detail is fetched for all listed keys. New questions are exempt
-// from that, because they may concern only one key.
+// requestKeys fetches the key details that trial t was missing. A wrong guess can end a trial at its first unknown key,
+// which would take one trial per key. So from the second fetch on, the same detail is fetched for all listed keys. That
+// excludes answers to new questions, which may concern only one key.
 func (s *SingleSweep) requestKeys(t *trial) {
 	var keys []*sweptKey
 	want := func(k *sweptKey, d detail) {
@@ -246,7 +247,8 @@ func (s *SingleSweep) requestFor(kind requestKind, keys []*sweptKey) {
 		}
 		r.keys = append(r.keys, k)
 		f.bytes += len(k.name)
-		if kind == writeKeys { // the shard runs each write once per key, even within a group
+		// Count the writes for every key, because the shard runs them once per key, even within a group.
+		if kind == writeKeys {
 			for w := s.chosen.useOf(k).writes; w != nil; w = w.earlier {
 				f.bytes += w.size()
 			}
@@ -260,7 +262,7 @@ func (t *trial) sameGroup(a, b *sweptKey) bool {
 	return a.db == b.db && max(first.needs, second.needs) == existence && first.writes.equal(second.writes)
 }
 
-// Privileged reports whether the pending parts run with all permissions. That is safe because the trial checks the
+// Privileged reports whether the pending requests run with all permissions. That is safe because the trial checks the
 // user's permissions.
 func (s *SingleSweep) Privileged() bool { return len(s.requests) > 0 && s.requests[0].kind != runCall }
 
@@ -309,8 +311,8 @@ func (s *SingleSweep) Part(i int) [][]byte {
 }
 
 // overloads reports whether adding request i would make the concurrent requests write more than maxRequestKeys keys.
-// Shards share CPU cores, so this request and other clients would wait behind long scripts, and a write fails if it
-// waits too long for its log.
+// Shards share CPU cores, so larger waves would delay other clients, as well as the sweep's own writes, which fail if
+// they wait too long for their log.
 func (s *SingleSweep) overloads(i int) bool {
 	if s.requests[i].kind != writeKeys {
 		return false
@@ -358,7 +360,7 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 	s.requests = s.requests[1:]
 	switch {
 	case strings.HasPrefix(reply.Err(), "ERR "+errSomeKeys) && s.call.Plan.Sweep != nil:
-		// A leader that doesn't know the new level yet refuses the first scan, before the script has used a key.
+		// A leader that has not reached singleSweepLevel yet refuses the first scan, before the script has used a key.
 		s.end(inEachShard, nil)
 		return false
 	case r.kind == runCall:
@@ -372,7 +374,7 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 	case len(reply.List) != 2 || reply.List[0].Kind != resp.KindInt || reply.List[1].Err() != "":
 		s.exceeded = true // the request has run out of steps or memory
 		s.unlisted = s.unlisted || r.kind == listKeys
-	case r.kind == listKeys && s.purge && reply.List[1].List[0].Int == 0: // the shard has more keys
+	case r.kind == listKeys && s.purge && reply.List[1].List[0].Int == 0: // the keys exceed maxPurgeRoom
 		s.end(inEachShard, nil)
 		return false
 	case r.kind == listKeys:

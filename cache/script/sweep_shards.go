@@ -8,8 +8,9 @@ import (
 )
 
 // This file decides whether a SingleSweep may run its script once per shard. Trials (dry runs) can only show that for
-// the current shards: after a split, a safety check in the script would apply to each child separately. So each part is
-// pinned to the end slot of the shard that was tried, and a shard that has split since refuses it.
+// the current shards. For example, a script that deletes nothing if it finds too many keys may behave differently in
+// the two halves of a split shard. So each per-shard run, or part, is pinned: it carries the end of the slot range that
+// was tried, and a shard that has split since refuses it.
 
 const errSweepSplit = "TRYAGAIN a shard has split, and the script would have another result in its parts"
 
@@ -66,12 +67,14 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 }
 
 // failsInParts reports whether the keys known so far prove that the script cannot be run separately on subsets of its
-// keys. One of the subsets tried is a single key, which is below any threshold that the script may check.
+// keys. One of the subsets tried is a single key, which exposes a script that checks how many keys it has found.
 func (s *SingleSweep) failsInParts(whole *trial) bool {
 	if whole.guessed { // only the keys whose details have arrived can prove anything
 		whole = s.tryWithout(func(k *sweptKey) bool { return k.known < k.wanted })
 	}
-	if whole.guessed && len(s.questions) > 0 { // further questions can no longer be asked
+	// The remaining guesses may be due to new questions, which it is too late to ask. Drop the keys that rely on
+	// answers.
+	if whole.guessed && len(s.questions) > 0 {
 		whole = s.tryWithout(func(k *sweptKey) bool { return k.known > typeAndTTL && k.hasStandIn() })
 	}
 	at := slices.IndexFunc(s.queries, func(q keyQuery) bool { return len(s.lists[q]) > 0 })
@@ -88,8 +91,8 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)
 }
 
-// tryParts runs one trial per part, the way level 10 runs the script. It returns the merged reply, and reports whether
-// the parts together make the same writes as whole. It gives up after maxPartSteps.
+// tryParts runs one trial per part, under the rules of sweep.go. It returns the merged reply, and reports whether the
+// parts together make the same writes as the trial over all keys (whole). It gives up after maxPartSteps.
 func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
 	merged := Sweep{blank: s.call.Plan.Sweep.blank}
 	together := trial{uses: make([]keyUse, s.keys.count)}

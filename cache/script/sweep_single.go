@@ -13,7 +13,8 @@ import (
 // From level 11 on, a sweep (a script without KEYS that scans; see sweep.go) can run its script on one node and send
 // only the commands to the shards:
 //
-//  1. A trial (a dry run) executes the script on the client's node, and records which lists and keys were missing.
+//  1. A trial (a dry run) executes the script on the client's node, and records which lists (scan results) and keys
+//     were missing.
 //  2. The shards supply them, and step 1 repeats until nothing is missing.
 //  3. The sweep finishes with one of the strategies in sweep_ways.go.
 
@@ -27,8 +28,8 @@ const (
 // entries.
 const manyWrites = 10_000
 
-// A purge, which only scans and deletes (see lua.IsPurge), needs no trial. Listing its keys saves the replicas a scan,
-// but pays off only for a few keys.
+// A purge only scans and deletes (see lua.IsPurge), so it is known to be safe to run once per shard. Listing its keys
+// instead saves the replicas a scan, but pays off only for a few keys.
 const (
 	maxPurgeRoom = 32 << 10 // per shard's list, about 200 keys; above this, the script runs once per shard
 	maxPurgeText = 4 << 10  // longer scripts aren't treated as purges, because every call parses the source
@@ -78,12 +79,13 @@ type SweepOutcome struct {
 	Denials  []Denial // see Invocation
 }
 
-// SingleSweep plans the commands of a sweep. The caller repeats Advance, Part and Add until no parts remain.
+// SingleSweep plans the commands, called parts, that a sweep sends to the shards. The caller repeats Advance, Part and
+// Add until no parts remain.
 type SingleSweep struct {
 	Outcome SweepOutcome
 
-	// Allowance, if nonzero, is a tighter memory limit for lists and keys than the room passed to Advance. Unlike the
-	// room, it never affects the result; see SweepOutcome.Outgrown. Once set, it must not be reset to 0.
+	// Allowance, if nonzero, is a tighter memory limit for lists and keys than the one passed to Advance. Exceeding it
+	// never changes the client's reply, and only sets SweepOutcome.Outgrown. Once set, it must not be reset to 0.
 	Allowance int64
 
 	call   SweepCall
@@ -105,7 +107,7 @@ type SingleSweep struct {
 	onePage     bool  // SCAN ignores its COUNT
 	pagesByCall bool  // without onePage, the script would return a cursor to its client
 	exceeded    bool  // the sweep has reached a limit
-	unlisted    bool  // a shard has failed to list any keys
+	unlisted    bool  // a request to list keys ran out of steps or memory
 
 	requests []request // still awaiting a reply
 	strategy strategy  // once decided, the remaining requests finish the sweep
@@ -154,18 +156,20 @@ func (s *SingleSweep) Advance(room int64) {
 // Held estimates the bytes of the lists and keys.
 func (s *SingleSweep) Held() int64 { return s.held }
 
-// explore runs a trial and requests whatever it was missing. If nothing was, it chooses the strategy.
+// explore runs a trial and requests whatever it was missing. If nothing was missing, or the sweep has reached a limit,
+// it chooses the strategy.
 func (s *SingleSweep) explore() {
 	for q, keys := range s.lists {
 		slices.SortFunc(keys, func(a, b *sweptKey) int { return strings.Compare(a.name, b.name) })
 		s.lists[q] = slices.Compact(keys)
 	}
 	t := s.try(view{})
-	if t.exhausted && s.shortenLists() { // a trial that reaches the end reveals more about the script
+	// Retry with fewer keys, because a trial that reaches the end reveals more about the script.
+	if t.exhausted && s.shortenLists() {
 		s.exceeded = true
 		t = s.try(view{})
 	}
-	// An incomplete list may be missing exactly the keys that the script would write.
+	// A real run may still write if the trial was cut short, or didn't see the real server state or all of the keys.
 	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || t.asksServer || s.exceeded && t.cursor == 0)
 	onlyScans := len(t.order) == 0 && !t.incomplete() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
@@ -176,7 +180,7 @@ func (s *SingleSweep) explore() {
 		s.chooseBeyondLimits(t)
 	case len(t.missing) > 0:
 		s.requestLists(t.missing)
-	case t.guessed && !t.asksUsage: // fetching a value would count as a use of its key
+	case t.guessed && !t.asksUsage: // fetching a key would change the usage that the script asks about
 		s.requestKeys(t)
 	case t.shortened, t.returnsCursor():
 		// The script relies on a large COUNT, or on resuming in a later call, which a trial's cursor doesn't allow.
@@ -261,8 +265,9 @@ func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
 	return s.try(view{})
 }
 
-// replace redoes the trial done without the vanished keys, and requests any additional writes. The sweep fails if the
-// new trial omits a write that was already applied, or needs more writes when the trial limits are used up.
+// replace repeats the trial whose writes were applied, this time without the vanished keys, and requests any additional
+// writes. The sweep fails if the new trial is unusable, omits a write that was already applied, or needs more writes
+// when the trial limits are used up.
 func (s *SingleSweep) replace(done *trial) {
 	s.vanished = false
 	t := s.tryWithout(func(k *sweptKey) bool { return k.vanished })

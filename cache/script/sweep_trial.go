@@ -24,12 +24,12 @@ const (
 	existence         // a scan has returned the key
 	typeAndTTL        // its type and TTL, or that it doesn't exist
 
-	// Each detail in between adds the answer to one more question: see sweep_questions.go.
+	// Each value between typeAndTTL and wholeContent adds the answer to one more question; see sweep_questions.go.
 
 	wholeContent = typeAndTTL + maxQuestions + 1 // the key's DUMP as well
 )
 
-// detailOfCommands lists the commands that need less than wholeContent.
+// detailOfCommands lists the commands that a trial can answer without knowing anything about a key's value.
 var detailOfCommands = map[string]detail{
 	"del": existence, "unlink": existence,
 	"expire": existence, "pexpire": existence, "expireat": existence, "pexpireat": existence,
@@ -76,18 +76,18 @@ type trial struct {
 	last  *keyWrite   // the latest write, or nil
 	reply resp.Value
 	logs  []logLine
-	noted int64 // bytes of recorded writes and logs; the trial is exhausted if this exceeds the sweep's room
+	noted int64 // bytes retained for writes, logs and names; limited to SingleSweep.room
 
 	missing      []keyQuery // scans whose lists weren't available, and that returned no keys
 	guessed      bool       // a key's detail was missing, and the trial continued only to find more such keys
-	inspectsKeys bool       // the script needs to know more about its keys than that they exist
-	needsSlot    bool       // a command works only if the script itself runs in a single slot
-	needsAll     bool       // a command would not work even then
-	exhausted    bool       // the trial ran out of steps or memory
+	inspectsKeys bool       // this or an earlier trial needed to know more about a key than that it exists
+	needsSlot    bool       // a command works only if all of the script's keys are in one slot
+	needsAll     bool       // the script used a whole-keyspace command like DBSIZE, or another call's cursor
+	exhausted    bool       // the trial hit a limit, such as on steps or memory
 	shortened    bool       // the last SCAN would have finished if not for maxTrialPage
 	cursor       int64      // the cursor returned by the last SCAN
 
-	asksServer bool // the script queried server state, and saw an empty server; see needsServerState
+	asksServer bool // the script queried server state, which a trial doesn't have; see needsServerState
 	asksUsage  bool // a read-only script asked for a key's idle time or frequency, which a copy doesn't have
 }
 
@@ -148,8 +148,8 @@ func (t *trial) end(err error) {
 
 var errTried = errors.New("the trial has ended")
 
-// The first trial blocks the other clients on its thread, and no trial can be killed. So a trial's step limit grows
-// with the size of its keys. The normal script budget still applies on top of that.
+// The first trial blocks the other clients on its thread, and no trial can be killed. So the step limit is low for the
+// first trial, which has no keys yet, and grows with the size of the keys. The normal script budget applies as well.
 const (
 	minTrialSteps     = 2_000_000
 	trialStepsPerByte = 16 // per byte of keys and their copies
@@ -171,8 +171,9 @@ func (t *trial) stop() {
 	e.state.Check()
 }
 
-// note accounts for memory that the trial retains, and aborts the trial if there is too much. The lists alone may fill
-// the sweep's room, so the script's other keys get the same amount again.
+// note accounts for memory that the trial retains. It aborts the trial if that memory exceeds the sweep's limit, or if
+// the keys that the trial has added to the sweep do. Keys from before the trial don't count, because the lists alone
+// may use up the limit.
 func (t *trial) note(bytes int) {
 	t.noted += int64(bytes)
 	if s := t.sweep; t.noted > s.room || s.held-t.heldBefore > s.room {
@@ -224,7 +225,7 @@ func (t *trial) do(cmd *cache.Command, args [][]byte) (errText string) {
 		e.reply.Int(0)
 	case keys > 0:
 		return t.doOnKeys(cmd, args, keys)
-	case needsSlot(cmd, args): // the reply needs a server
+	case needsSlot(cmd, args): // only a real server can answer this command
 		t.stop()
 	default:
 		return e.perform(cmd, args)
@@ -385,8 +386,8 @@ func (t *trial) finds(k *sweptKey) bool {
 }
 
 const (
-	// maxTrialPage limits the keys per SCAN reply. Lua's unpack takes only 8,000 values, and a script with a huge COUNT
-	// may rely on matches being rare.
+	// maxTrialPage limits the keys per SCAN reply, unless SingleSweep.onePage is set. Lua's unpack takes only 8,000
+	// values, and a script with a huge COUNT may rely on matches being rare.
 	maxTrialPage = 4000
 
 	// A trial's cursors are list positions plus firstTrialCursor. They have 14 digits, which Lua prints exactly.
@@ -473,7 +474,8 @@ func (t *trial) page(all []*sweptKey, args [][]byte) (keys []*sweptKey, next int
 		size = left
 	}
 	t.shortened = size < left && count >= left
-	if size == left && !(t.shard && begins) { // a real shard's non-matching keys may take another step
+	// A simulated shard never finishes in the first call, because a real one may have more non-matching keys to scan.
+	if size == left && !(t.shard && begins) {
 		return keys, 0
 	}
 	return keys[:size], firstTrialCursor + from + size

@@ -42,7 +42,8 @@ func (s *SingleSweep) end(w strategy, t *trial) {
 // choose picks the strategy after a trial t that was missing nothing.
 func (s *SingleSweep) choose(t *trial) {
 	_, single := s.commonSlot(t)
-	single = single && !s.pagesByCall // a real SCAN would obey its COUNT
+	// A real SCAN would obey its COUNT, and the client could not resume from the cursor that it returns.
+	single = single && !s.pagesByCall
 	switch {
 	case t.needsAll, t.needsSlot && s.pagesByCall:
 		s.refuse(errSweepAllKeys)
@@ -55,15 +56,17 @@ func (s *SingleSweep) choose(t *trial) {
 	case t.asksServer: // only a real run gets the true replies
 		s.end(inEachTriedShard, t)
 	case (t.inspectsKeys && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
-		// Each shard then reads and writes atomically. A conditional write would always fail on a busy counter.
+		// Each shard then reads and writes atomically. Sent writes apply only if the key hasn't changed since it was
+		// read, so they could keep failing on a busy key such as a counter.
 		s.end(inEachTriedShard, t)
 	default:
 		s.end(bySentWrites, t)
 	}
 }
 
-// chooseBeyondLimits picks the strategy for a sweep that is too large for a complete trial on this node. It runs once
-// per shard, as at level 10, unless the keys known so far show that to be wrong. t is a trial with those keys.
+// chooseBeyondLimits picks the strategy for a sweep that is too large for a complete trial on this node. If its keys
+// span several slots, a script that writes runs once per shard, as at level 10, unless the keys known so far show that
+// to be wrong. t is a trial with those keys.
 func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 	_, single := s.commonSlot(t)
 	switch {
