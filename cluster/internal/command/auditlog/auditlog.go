@@ -1,8 +1,8 @@
 // Package auditlog decides what goes into the audit log: which commands, which of their arguments, and how many lines.
 //
 // A session creates a Record when it accepts or refuses an audited command, and another if the command fails. The node
-// adds the client's address and writes the line. As a result, only the client's own node logs a command, and replaying
-// a log entry logs nothing.
+// adds the client's address and writes the line. Only sessions create records of commands, so a replica that applies an
+// entry of the replicated log records nothing.
 package auditlog
 
 import (
@@ -25,7 +25,7 @@ type Record struct {
 	Kind
 	DB      int
 	Command string // the result of Show, or an HTTP request
-	Error   string // only the first word or the HTTP status, because the rest may echo a secret
+	Error   string // an error's first word or an HTTP status; the full message may contain a secret
 	Script  string // the digest of the script, or the name of the function, that issued the command
 }
 

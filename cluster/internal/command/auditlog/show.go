@@ -9,14 +9,15 @@ import (
 	"duva/config"
 )
 
-// Limits for Show. It reports only how many arguments or bytes it has left out.
+// Limits for Show. Beyond them, it prints only the number of omitted arguments or bytes.
 const (
 	maxArgs     = 32
 	maxArgBytes = 128
 )
 
 var (
-	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`) // printable, with no quotes, parentheses or backslashes
+	// plainWord matches printable ASCII with no spaces, quotes, parentheses or backslashes.
+	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`)
 	userName  = regexp.MustCompile(`^[^<>#!\s]\S*$`)
 	openRule  = regexp.MustCompile(`^(?i:[-+~%&]\S*|db=[\d,]+|on|off|nopass|clearselectors|` +
 		`all(keys|channels|commands|dbs)|nocommands|reset(pass|keys|channels|dbs)?)$`)
@@ -50,8 +51,8 @@ func Show(name string, args [][]byte) string {
 	return string(line[1:])
 }
 
-// Shows reports whether argument i is known not to be a secret. A typo can put a secret in any position, so a command
-// that may contain one shows only the arguments that are recognized.
+// Shows reports whether argument i is known not to be a secret. A typo can put a secret in any position, so in commands
+// that take secrets, an argument that is not recognized counts as a secret.
 func Shows(name string, args [][]byte, i int) bool {
 	if name == "replicaof" || name == "slaveof" || name == "cluster|meet" {
 		return !bytes.Contains(args[i], []byte("@")) // a URL with a password may have been given as the host
