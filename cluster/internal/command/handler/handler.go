@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// LongestWait caps a timeout or pause, because timers cannot run longer.
+// LongestWait caps a timeout or pause, so that it cannot overflow a time.Duration.
 const LongestWait = 100 * 365 * 24 * time.Hour
 
 // ParseTimeout parses a timeout in milliseconds, capped at LongestWait. If the argument is invalid, it writes an error
@@ -29,6 +29,7 @@ func ParseTimeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 }
 
 // ErrorOr returns write if err is nil. Otherwise it returns a function that replies with prefix followed by the error.
+// An UNKNOWN error gets no prefix.
 func ErrorOr(prefix string, err error, write func(*resp.Reply)) func(*resp.Reply) {
 	if err != nil {
 		if strings.HasPrefix(err.Error(), "UNKNOWN ") { // clients must see that the command may have succeeded
