@@ -67,7 +67,7 @@ func (r *Replies) Next() (reply []byte) {
 
 // MoveNext removes the next reply or element, and appends it to another reply.
 func (r *Replies) MoveNext(to *resp.Reply) {
-	if r.Kind() == resp.KindError { // resp.Reply.Code needs it in one piece
+	if r.Kind() == resp.KindError { // resp.Reply.Code needs the error in one piece
 		to.Raw(r.Next())
 		return
 	}
