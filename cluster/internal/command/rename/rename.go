@@ -22,7 +22,7 @@ type Names struct {
 	table   *cache.Table
 	renamed []renamed
 	rules   string
-	noAlias bool // a rename-command line mentions RestoreAlias
+	noAlias bool // a rename-command line renames or disables RestoreAlias
 }
 
 type renamed struct {
@@ -61,7 +61,8 @@ func New(table *cache.Table, lines []config.Rename) (*Names, error) {
 	return n, nil
 }
 
-// onlyInRedis lists dangerous commands that Redis configuration files disable, but that this server doesn't have.
+// onlyInRedis lists dangerous commands that Redis configuration files disable, but that this server doesn't have. New
+// ignores the lines that rename them.
 var onlyInRedis = []string{"migrate", "trimslots"}
 
 // RestoreAlias is another name for RESTORE.
@@ -72,7 +73,8 @@ func (n *Names) AllowsAlias() bool {
 	return n == nil || !n.noAlias && !n.Hides(n.table.Lookup([]byte("restore")))
 }
 
-// Resolve maps a name sent by a client to the name in the table. It returns nil if that command has been renamed.
+// Resolve maps a name sent by a client to the name in the table. It returns nil if the client sent the original name of
+// a renamed or disabled command.
 func (n *Names) Resolve(name []byte) []byte {
 	if n == nil || len(name) == 0 {
 		return name
@@ -97,5 +99,5 @@ func (n *Names) Hides(cmd *cache.Command) bool {
 	return slices.ContainsFunc(n.renamed, func(r renamed) bool { return r.cmd.Name == container })
 }
 
-// Rules returns the ACL rules that deny the renamed commands, each preceded by a space.
+// Rules returns the ACL rules that deny the renamed commands, each preceded by a space. n must not be nil.
 func (n *Names) Rules() string { return n.rules }
