@@ -20,7 +20,8 @@ type example struct {
 	at   cache.Millis
 }
 
-// NoteKeys records a copy of two keys that were used together in a shard.
+// NoteKeys records a copy of two keys that were used together in a shard, unless the shard already has an example from
+// the last second.
 func (n *Notes) NoteKeys(shard int, one, other []byte, at cache.Millis) {
 	if n.exampleSince(shard, at-resolution) != "" {
 		return

@@ -9,11 +9,11 @@ import (
 	"duva/cache"
 )
 
-// Kind is a feature that works only within a single shard.
+// Kind identifies a feature that splitting a shard may break.
 type Kind uint8
 
-// The kinds. Only Script and Watch apply to a sharded cluster. The other features stop working at a replicated
-// cluster's first split.
+// The kinds. Only Script and Watch apply to a sharded cluster. The others matter only for a replicated cluster's first
+// split.
 const (
 	Script Kind = iota
 	Watch
@@ -47,7 +47,7 @@ func (k Kind) String() string { return phrases[k] }
 
 const (
 	retention  cache.Millis = 24 * 60 * 60 * 1000 // how long a use is remembered
-	resolution cache.Millis = 1000                // keeps frequent uses from taking the exclusive lock
+	resolution cache.Millis = 1000                // repeats within this time are ignored, to reduce locking
 )
 
 type use struct {
