@@ -34,16 +34,17 @@ const (
 	AwaitsOrigin // may wait indefinitely for an origin
 	Barrier      // waits until the cache has the origins' earlier changes, and writes nothing
 	TakesTimeout // its last argument may be a timeout in milliseconds, shared by all leaders
-	CountsOnce   // a retry does not count any key again
+	CountsOnce   // a retry does not count any key again, so the counts of all attempts can be added
 	NamesWrite   // Args[2] is the ID of a write to an origin
 )
 
 // Reach returns the part of a sharded cluster that a command or subcommand reads or changes, or 0 if none is declared.
-// A container command has no reach. Except with ThisNode, it doesn't matter which node receives the command.
+// A subcommand does not inherit its container's reach. Except with ThisNode, it doesn't matter which node receives the
+// command.
 //
-// When a node stands in for the whole cluster, its client cannot tell a partial result from a complete one. Reach is
-// therefore a deliberate decision with no default, and a test fails for a command that doesn't declare one. The command
-// reference prints it, and package clustertest uses it to compare each command before and after a split.
+// A client that treats the cluster as a single server cannot tell one node's partial result from a complete one. Reach
+// is therefore a deliberate decision with no default, and a test fails for a command that doesn't declare one. The
+// command reference prints it, and package clustertest uses it to compare each command before and after a split.
 func Reach(row *cache.Command) cache.Traits {
 	switch {
 	case row.Has(cache.AllKeys | AllShards):
@@ -54,7 +55,7 @@ func Reach(row *cache.Command) cache.Traits {
 		return ThisNode
 	case row.Has(ItsKeys), row.HasKeys():
 		return ItsKeys
-	case row.Scope == cache.ScopeKeys && row.Run != nil: // any shard can run it, so it uses no data
+	case row.Scope == cache.ScopeKeys && row.Run != nil: // it has no keys and may run on any shard, so it uses no data
 		return ThisNode
 	}
 	return 0
