@@ -10,7 +10,8 @@ import (
 // and each replica enforces it with a cache.Tally while the writes run.
 //
 // The proposer only forecasts the minimum that a command or transaction will add. That lets it reject a transaction
-// before any part of it runs, and reject a command below level.Budget, where replicas don't measure commands.
+// before any part of it runs. At feature levels below level.Budget, replicas don't measure most commands, so the
+// proposer also uses the forecast to reject single commands.
 
 // setBound sets the next entry's bound if c is the entry's first write that needs one.
 func (p *Pipeline) setBound(c *cache.Call) {
@@ -19,15 +20,15 @@ func (p *Pipeline) setBound(c *cache.Call) {
 		return
 	}
 	f.bound, f.spare = p.Env.Bound()
-	// Below this level, an entry must not state that the keyspace is at its ceiling, because replicas would then abort
-	// or reject the scripts of queue workers.
+	// Bound may return a sentinel meaning that memory is nearly exhausted. At older levels, that would make replicas
+	// abort or reject the scripts of queue workers, so convert it to real sizes.
 	if p.Terms.Level < level.AdmittedScripts {
 		f.bound, f.spare = f.bound.Usable(f.spare)
 	}
 }
 
-// setTxnBound calls setBound for every write in a transaction up front, so that forecast also counts the deletions
-// among its first writes.
+// setTxnBound calls setBound for every write in a transaction up front. Until the entry has a bound, forecast ignores
+// all writes, so it would miss the deletions at the start of the transaction.
 func (p *Pipeline) setTxnBound(b *cache.Batch) {
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd.Flags&cache.Write != 0 {
@@ -42,8 +43,8 @@ func (f *filling) room() int64 {
 	return bound.Bytes()
 }
 
-// forecast sets cache.Call.Bound on a write for the next entry. It returns how many bytes the write is expected to add,
-// together with the writes already counted in earlier.
+// forecast sets cache.Call.Bound on a write for the next entry. It adds the write's expected growth to the given Tally,
+// and returns the running total in bytes.
 func (p *Pipeline) forecast(c *cache.Call, earlier *cache.Tally) (adds int64) {
 	p.setBound(c)
 	f := &p.filling
@@ -67,8 +68,8 @@ func (f *filling) grows(adds int64) (long bool) {
 	return adds > 0 && f.adds > f.room()/16
 }
 
-// tallies holds the cache.Tally of the open entry, and those of earlier entries whose writes have not run yet; see
-// joinNext.
+// tallies holds the cache.Tally of the open entry (the one being applied), and those of earlier entries whose writes
+// have not run yet; see joinNext.
 type tallies struct {
 	ring  [decodeCalls + 1]cache.Tally
 	open  int

@@ -13,8 +13,9 @@ import (
 // nodes, so it works with estimates; see cache.Growth. If a write's estimate is high, the writes behind it wait until
 // it has been applied and its real size is known.
 //
-// An estimate can only delay a write. Evictions and rejections are based on measured memory and on the size of the
-// writes' arguments. Pipeline.Allow recomputes the allowance before each entry. The zero value admits every write.
+// A pessimistic estimate can only delay a write. Evictions and rejections are based on measured memory, and on sizes
+// that follow from the writes' arguments. Pipeline.Allow recomputes the allowance before each entry. The zero value
+// admits every write.
 type allowance struct {
 	space *cache.Space // nil if memory is not limited
 
@@ -43,16 +44,16 @@ const (
 	maxCopied   = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
 	// Writes get an OOM error after this long without progress, for example because other shards have no leader.
 	maxStuck = 5 * time.Second
-	// freedAtOnce limits the calls to cache.Space.Free after an entry. They take about 6 ms, and free 32 MB of deleted
-	// containers.
+	// freedAtOnce limits the calls to cache.Space.Free after an entry. That many calls take about 6 ms, and free 32 MB
+	// of deleted containers.
 	freedAtOnce = 64
 )
 
 // Memory tracks how a log affects the memory usage of its replicas.
 type Memory struct {
 	Ledger   quota.Ledger
-	Target   int64 // the growth that the leader is aiming for; see quota.Ledger.Grown
-	Asked    int64 // the size of the writes' arguments when Target was set
+	Target   int64 // the expected Ledger.Grown after the entries in flight and the next one
+	Asked    int64 // the size of the arguments in those entries
 	Evicting bool  // an eviction request is in flight; the owner clears this when it completes the request
 
 	opened   balance       // totals for the entry being applied, if this Pipeline proposed it
@@ -61,8 +62,8 @@ type Memory struct {
 	peakFree int64         // the peak free memory on the fullest node since then
 }
 
-// Wants returns how many more bytes the log needs to reach Target. Deletions since Target was set don't increase the
-// result, or other keys would be evicted to make up for them.
+// Wants returns how many more bytes the log needs to reach Target. The result is capped at Asked. Otherwise later
+// deletions would inflate it, and other keys would be evicted to make room that no write needs.
 func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m.Asked) }
 
 // Allow decides how much memory the next entry may use, and queues any evictions that it needs ahead of the writes.
@@ -103,8 +104,8 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	} else if p.Evicting {
 		w.bytes = 0 // admitting a few writes would make the rest wait for another round trip
 	}
-	// Without the slack, every script would need its own entry when the cache is full. The slack is limited to what
-	// later evictions can recover.
+	// Estimates may overshoot the credit by room.Slack, or every script would need its own entry when the cache is
+	// full. The overshoot is limited to what later evictions can recover.
 	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - pending.estimated()
 	p.Target, p.Asked = p.Ledger.Grown()+pending.net()-freed+need, pending.brings+need
 	if p.waitTimedOut() && freed == 0 { // an error is better than waiting forever
@@ -119,11 +120,12 @@ func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) 
 	switch {
 	case p.Evicting: // a second request would pick the same keys and count them twice
 		return 0
-	case pending.estimated() > room.Slack: // the writes wait for the real size, then share an entry with the evictions
+	// The writes in flight may grow by a lot. Wait for their real size, and evict in the same entry as the next writes.
+	case pending.estimated() > room.Slack:
 		return 0
 	}
-	// An entry in flight may just be overwriting values, and a node that is ahead of us has already counted it in its
-	// report.
+	// Count at most room.Slack for the entries in flight. They may just be overwriting values, and a node that has
+	// applied them before us has already included them in its memory report.
 	short -= max(0, pending.net()-room.Slack)
 	if !p.leads { // every node sees the same excess, so followers leave it to the leader
 		return min(short, need+room.Slack)
@@ -134,8 +136,8 @@ func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) 
 // Freeing returns how many bytes the entry being applied evicts. Some of them may already have been freed.
 func (p *Pipeline) Freeing() int64 { return p.opened.frees }
 
-// Ease restarts the timeout of waiting writes whenever the fullest node gains memory through evictions in other shards.
-// free is the memory left on that node.
+// Ease tells the Pipeline how much memory is free on the fullest node. Each new peak restarts the timeout of the writes
+// that are waiting for memory, because it shows progress, for example from evictions in other shards.
 func (p *Pipeline) Ease(free int64) {
 	if p.stuck == 0 {
 		p.peakFree = free
@@ -144,8 +146,8 @@ func (p *Pipeline) Ease(free int64) {
 	}
 }
 
-// starves records whether writes are still waiting for memory after fill. It returns true if they are and no eviction
-// is in flight.
+// starves starts or clears the timeout for writes that wait for memory. It is called after fill, and reports whether
+// writes are still waiting and no eviction is in flight.
 func (p *Pipeline) starves() bool {
 	w := &p.allowance
 	switch {
@@ -160,16 +162,16 @@ func (p *Pipeline) starves() bool {
 // waitTimedOut reports whether writes have waited for memory so long that they, and later writes, must be rejected.
 func (p *Pipeline) waitTimedOut() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > maxStuck }
 
-// endWait resets the timeout if the waiting writes have left the queue, as they do when the leader changes. Otherwise
-// the idle time would count against the next write.
+// endWait resets the timeout if the waiting writes have left the queue before it expired, as they do when the leader
+// changes. Otherwise the idle time would count against the next write.
 func (p *Pipeline) endWait() {
 	if p.writes.first == nil && !p.waitTimedOut() {
 		p.stuck = 0
 	}
 }
 
-// measureKeys returns the memory used by keys. If memory is limited, it first frees deleted containers, so that the
-// saving is attributed to the entry that deleted them.
+// measureKeys returns the memory used by keys. If memory is limited, it first frees deleted containers (see
+// freedAtOnce), so that the saving is attributed to the entry that deleted them.
 func (p *Pipeline) measureKeys() int64 {
 	space := p.executor.space
 	if p.allowance.space != nil || p.Env.Limited() {
@@ -181,8 +183,8 @@ func (p *Pipeline) measureKeys() int64 {
 
 // balance is the expected effect of entries on memory, in bytes.
 type balance struct {
-	brings  int64 // the sum of cache.Growth.Brings
-	adds    int64 // the sum of cache.Growth.Most
+	brings  int64 // the size of the writes' arguments; see cache.Growth.Brings
+	adds    int64 // the most that the writes may add; see cache.Growth.Most
 	content int64 // the sum of estimate.content
 	frees   int64 // the bytes evicted
 }
@@ -213,8 +215,9 @@ const (
 type estimate struct {
 	cache.Growth
 
-	// content is Most, computed from the current values only. A later command that copies values may copy all of it,
-	// but only once, because a union contains no duplicates.
+	// content is like Most, but leaves out copies of what earlier, unapplied writes will add. A later command that
+	// builds a value from other keys may copy all of these bytes, but only once, because a union contains no
+	// duplicates.
 	content int64
 }
 
@@ -246,7 +249,7 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusab
 
 // admit decides whether there is memory for a write, or for the whole request if it is a transaction.
 //
-// Loaded values and the pops of blocked clients are always admitted, because their memory was checked earlier.
+// Calls of entry.Load and the pops of blocked clients are always admitted, because their memory was checked earlier.
 func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	if w.space == nil {
 		return admitted
@@ -261,7 +264,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 		// Evictions will make room, or the estimates of the writes in flight may turn out too high.
 		w.starved = true
 		return waitsForRoom
-	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // scripts aren't refusable; they might just delete
+	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // other calls, such as many scripts, may just delete
 		return noRoom
 	}
 	w.last = g

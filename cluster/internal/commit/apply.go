@@ -9,14 +9,14 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// sliceCalls and sliceBytes limit one call of Apply to about 0.1 ms of work. A transaction or a group of decoded
-// commands may exceed them.
+// sliceCalls and sliceBytes limit one call of Apply, called a slice, to about 0.1 ms of ordinary commands. A
+// transaction or a group of decoded commands may exceed them.
 const (
 	sliceCalls = 512
 	sliceBytes = 256 << 10
 )
 
-// committed holds the entries being applied, and the position within the first one.
+// committed holds the entries being applied, and the position within the first one, which is called the open entry.
 type committed struct {
 	entries  []Entry
 	spent    time.Duration // time spent in Apply since Begin
@@ -35,8 +35,8 @@ type committed struct {
 	// If this node proposed the entry and its clients are still waiting:
 	parts Queue  // the batches that have not run yet
 	begun bool   // the first batch in parts has partly run
-	place uint64 // the number of writes that precede parts
-	tick  int64  // TIME for the first script in parts, or 0 if the entry has no Timing
+	place uint64 // the number of writes stamped so far; joinNext also keeps its running total here
+	tick  int64  // TIME for the next script to be stamped, or 0 if the entry has no Timing
 
 	// Otherwise:
 	reader  entry.Reader
@@ -127,8 +127,8 @@ func (p *Pipeline) progress() Progress {
 	return More
 }
 
-// open starts applying an entry. If this Pipeline proposed it, open also proposes the next entry, so that replication
-// overlaps with applying.
+// open starts applying an entry. In a cluster, if this Pipeline proposed the entry, open also tries to propose the next
+// one, so that replication overlaps with applying.
 func (p *Pipeline) open(e *Entry) {
 	p.witnessOpen(e)
 	c, space := &p.committed, p.executor.space
@@ -314,7 +314,8 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	return true
 }
 
-// runSection is like runPart, but only runs the calls through last and the given number of attached pops.
+// runSection is like runPart, but stops after the given last call. pops is the number of blocked clients' pops that are
+// attached to those calls; see Attached.
 func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended bool) {
 	space, b := p.executor.space, r.Batch
 	rest, full, first := last.Next, b.Full, b.First
@@ -322,7 +323,7 @@ func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended boo
 	if r.Exclusive {
 		p.Cluster.RunExclusive(r)
 	}
-	pauses := !b.Whole || pops == 0 // otherwise runPops has already begun the transaction
+	pauses := !b.Whole || pops == 0 // a transaction cannot pause once runPops has begun it
 	p.runPops(r, pops)
 	b.Pauses = pauses
 	if p.allowance.space == nil {

@@ -6,16 +6,17 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// It is impossible to predict how long a script with a loop will run. Such scripts still share an entry, but each one
-// (or its transaction) is followed by an entry.Checkpoint. Every replica counts the same amount of work for a script.
-// If the entry's scripts have done too much work when a checkpoint is reached, every replica ends the entry there, and
-// the proposer moves the remaining commands to a new entry with a new time.
+// It is impossible to predict how long a script with a loop will run. Such scripts still share an entry, but an
+// entry.Checkpoint separates each one that writes (or its transaction) from the next command. A script's work is
+// measured in units that are the same on all replicas. If the entry's scripts have done too much work when a checkpoint
+// is reached, every replica ends the entry there, and the proposer moves the remaining commands to a new entry with a
+// new time.
 //
 //	entry 7, 12:00:00   EVAL quick  CHECK  EVAL slow  CHECK | SET lock 1 PX 300
 //	entry 8, 12:00:02   SET lock 1 PX 300
 //
-// No entry is proposed while one with checkpoints is still unapplied; see awaitsLong. So no write is ever admitted on
-// the assumption that the remaining commands will run.
+// After an entry with checkpoints, a Pipeline proposes no other until that one has been applied; see awaitsLong. So it
+// never admits a write on the assumption that the commands after a checkpoint will run.
 
 // checkpointWork is the amount of work at which an entry ends at its next checkpoint. Changing it requires a new
 // feature level. It exceeds cache.LongWork, so that an entry whose forecast was right runs to its end.
@@ -39,21 +40,25 @@ func hasCheckpoints(at int, long bool) bool { return long && at >= level.Duratio
 // count adds up the work done by the calls from first up to, but not including, end.
 func (c *committed) count(first, end *cache.Call) {
 	for call := first; c.checks && call != end; call = call.Next {
-		// A decoded script call doesn't have the Write flag. Reads and rejected writes are not part of the entry.
+		// To agree with the other replicas, count only the calls that are encoded in the entry. If the reader is
+		// decoding the entry, they all are, even though a decoded script fails the second test. A local client's batch
+		// may also contain reads and rejected writes.
 		if c.reader.Rest() != nil || proposed(call) {
 			c.work += int64(call.Work)
 		}
 	}
 }
 
-// overran reports whether the open entry must end at its next checkpoint. That is also the case if its scripts have
-// used up much of the memory bound, so that other clients' scripts get a new one.
+// overran reports whether the entry being applied must end at its next checkpoint, because its scripts have done too
+// much work or have used much of its memory limit (cache.Call.Bound). The remaining scripts then get a fresh limit in
+// the next entry.
 func (c *committed) overran() bool {
 	return c.checks && (c.work >= checkpointWork || c.tallies.exceeded())
 }
 
-// section returns a request's last call before the next checkpoint or the end of the slice, and the number of pops
-// attached up to that call. A transaction is always a single section.
+// section picks the calls of a request to run next, and returns the last of them. It stops at the next checkpoint, or
+// once their cost reaches sliceCalls, but never splits a transaction. pops is the number of blocked clients' pops that
+// are attached to those calls.
 func (c *committed) section(r *Request) (last *cache.Call, pops int) {
 	if r.Batch.Whole {
 		return r.last, len(r.Pops)

@@ -10,10 +10,11 @@ import (
 // from a clock that was ahead, the log's clock stands still until real time catches up, and every TTL lasts that much
 // longer.
 //
-// If the log is more than maxAhead ahead, the leader therefore sets its clock back before accepting another write. It
-// proposes an entry.Rewind, which makes each replica delete the keys that had expired according to the old clock. Other
-// keys keep their expiration times. The entry is only valid at the index that it was proposed for: anywhere else, it
-// might follow another rewind and delete keys that were written since then.
+// The one exception is a rewind. If the log's clock is more than maxAhead ahead of the time that most members agree on,
+// the leader sets it back before accepting another write. It proposes an entry.Rewind, which makes each replica delete
+// the keys that had expired according to the old clock. Other keys keep their expiration times. The entry is only valid
+// at the index that it was proposed for: anywhere else, it might follow another rewind and delete keys that were
+// written since then.
 
 // maxAhead is how far the log's clock may be ahead before it is rewound. It is well above the skew between the clocks
 // that cluster members use.
@@ -28,7 +29,7 @@ func (p *Pipeline) Time() cache.Millis {
 	return max(now, p.clock)
 }
 
-// AppliedTime returns the latest time of any applied entry.
+// AppliedTime returns the latest time of the entries applied since the last rewind or Reset.
 func (p *Pipeline) AppliedTime() cache.Millis { return p.logged }
 
 // idle reports whether the Pipeline knows of no entry that is in flight or unapplied.
@@ -85,7 +86,7 @@ func (p *Pipeline) setBack(from cache.Millis) {
 	space.HearHome(p.HearsHome)
 	space.ExpireAll(shard, from, marks)
 	space.HearHome(false)
-	if p.HearsHome { // other nodes request events by entry index
+	if p.HearsHome { // other nodes request these events by the index of their entry
 		events := space.Events(rewind)[earlier:]
 		for i := range events {
 			events[i].Logged.Index = rewind.Logged.Index
@@ -94,8 +95,8 @@ func (p *Pipeline) setBack(from cache.Millis) {
 	p.clock, p.logged, p.tick = p.committed.time, p.committed.time, 0
 }
 
-// forgetClock discards a clock that is far ahead. It is called when a snapshot replaces the keys, because the snapshot
-// may have been taken after a rewind.
+// forgetClock resets the log's clock if it is far ahead. It is called when a snapshot replaces the keys, because the
+// snapshot may have been taken after a rewind.
 func (p *Pipeline) forgetClock() {
 	if p.clock-p.Env.Now() > maxAhead {
 		p.clock = 0

@@ -12,7 +12,7 @@ import (
 
 const (
 	decodeCalls   = 64   // commands decoded at a time, so that the cache can overlap their lookups
-	keptArguments = 4096 // limits the argument and key slices that a decoder retains
+	keptArguments = 4096 // a batch ends at this many arguments; a decoder retains room for twice as many
 )
 
 // decoder holds the next commands of an entry that no local client is waiting for. Its memory is reused.

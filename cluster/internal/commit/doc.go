@@ -30,15 +30,15 @@
 //
 // # Reads
 //
-// A read-only batch waits for a confirmation (a Raft read index) that was requested after the batch arrived. One
-// confirmation serves all waiting batches:
+// In a cluster, a read-only batch waits for a confirmation (a Raft read index) that was requested after the batch
+// arrived. One confirmation serves all waiting batches:
 //
 //	Add -> reads -> Cluster.Confirm: a read index in flight -> Confirmed: its batches run
 //
 // # Features
 //
-// The Pipeline knows nothing about individual features. Blocked clients plug in through [Waiters]. Other features plug
-// in through a [Hook] on the leader and a [State] on every replica.
+// Blocked clients plug in through [Waiters]. Origins (the databases behind the cache) plug in through a [Hook], which
+// admits the leader's calls, and a [State] on every replica.
 //
 // # Limits
 //

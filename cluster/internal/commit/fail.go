@@ -118,8 +118,8 @@ func (p *Pipeline) Refuse(r *Request, v cache.Verdict) {
 	p.refused(r)
 }
 
-// refused queues a batch whose writes have all been rejected. If the batch also contains reads, it waits for a
-// confirmation like any other read.
+// refused queues a batch that has no accepted write before r.until. If those calls include a read, and the batch is not
+// a transaction, it waits for a confirmation like any other read.
 func (p *Pipeline) refused(r *Request) {
 	r.last = nil
 	if r.Batch.Whole {

@@ -18,7 +18,7 @@ import (
 const (
 	nearIndexes   = 2                      // maximum read indexes in flight between nearby nodes
 	minRemoteTrip = 500 * time.Microsecond // nodes with a shorter round trip count as nearby
-	probeEvery    = 16                     // measure the round trip after this many entries without a read
+	probeEvery    = 16                     // the value of unprobed at which a probe is sent; see probeDue
 )
 
 // inFlightTimes holds the measurements used to pace entries and read indexes. All times come from Env.Elapsed.
@@ -26,8 +26,8 @@ type inFlightTimes struct {
 	trips    [16]time.Duration // round trips of the latest confirmations, which never wait for a disk
 	oldest   int               // index of the oldest element in trips
 	sum      time.Duration     // sum of trips
-	trip     time.Duration     // estimated network round trip, or 0 if the nodes are nearby
-	unprobed int               // entries that writes had to wait for since the last confirmation
+	trip     time.Duration     // estimated network round trip; 0 if the nodes are nearby or trips vary a lot
+	unprobed int               // entries since the last read index that delayed writes and took minRemoteTrip or more
 	commit   time.Duration     // moving average of the time to commit an entry
 
 	proposed, asked time.Duration // when the last entry and the last read index were sent
@@ -36,8 +36,9 @@ type inFlightTimes struct {
 	waking bool // a timer will call Advance for the next entry
 }
 
-// confirmed records how long a confirmation took. Network latency is fairly constant, so if the times vary a lot, the
-// confirmations were waiting for a CPU, and more entries would only add to the load.
+// confirmed records how long a confirmation took, and updates the estimated round trip. Network latency is fairly
+// constant, so if the times vary a lot, the confirmations were waiting for a CPU. More entries would then only add to
+// the load, so the nodes are treated as nearby.
 func (c *inFlightTimes) confirmed(took time.Duration) {
 	c.sum += took - c.trips[c.oldest]
 	c.trips[c.oldest], c.oldest = took, (c.oldest+1)%len(c.trips)
@@ -94,8 +95,8 @@ func (p *Pipeline) wake() {
 	p.Advance()
 }
 
-// slot returns a free slot for another entry, or nil if the waiting writes must wait and share a later one. The entries
-// in flight never exceed the size of two full entries, because of raft.Options.TailBytes.
+// slot returns a free slot for another entry, or nil if the waiting writes must wait and share a later one. Because of
+// raft.Options.TailBytes, it allows another entry only if those in flight amount to at most one full entry.
 func (p *Pipeline) slot() *proposal {
 	if p.awaitsLong() {
 		return nil

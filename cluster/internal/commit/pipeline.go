@@ -12,10 +12,11 @@ import (
 // Limits of a Pipeline.
 const (
 	UnderWay   = 4       // maximum entries in flight, and likewise read indexes; see inflight.go
-	EntryBytes = 1 << 20 // maximum size of an entry's commands, unless there is only one
+	EntryBytes = 1 << 20 // size limit for an entry's commands; one large write or transaction may exceed it
 
 	// Patience is the timeout after which batches fail if the log keeps rejecting them. With Ports.Submits,
-	// SubmitPatience applies instead, and also limits the wait for an entry's outcome.
+	// SubmitPatience applies instead. It is also the timeout for a submitted entry's outcome, multiplied for very large
+	// entries.
 	Patience       = time.Second
 	SubmitPatience = 5 * time.Second
 )
@@ -46,21 +47,22 @@ type Pipeline struct {
 	executor *Executor
 	leads    bool
 	sealed   bool
-	held     bool          // the log rejected a request, so nothing is proposed or confirmed until Retry
-	clock    cache.Millis  // time of the newest entry that was proposed or applied
-	logged   cache.Millis  // time of the newest entry that was applied
-	rewind   uint64        // id of the rewind entry in flight, or 0 if there is none
-	tick     int64         // the earliest TIME for the next script; see timing.go
-	long     uint64        // id of the last entry that may run long, or 0 once it has been applied
-	index    uint64        // index of the last fully applied entry
-	lapped   time.Duration // time of the last call to lap
+	// propose and confirm nothing until Retry or Lead, because a request was or would be rejected
+	held   bool
+	clock  cache.Millis  // time of the newest entry that was proposed or applied
+	logged cache.Millis  // time of the newest entry that was applied
+	rewind uint64        // id of the rewind entry in flight, or 0 if there is none
+	tick   int64         // the earliest TIME for the next script; see timing.go
+	long   uint64        // id of the last entry that may run long, or 0 once it has been applied
+	index  uint64        // index of the last fully applied entry
+	lapped time.Duration // time of the last call to lap
 
 	writes  Queue
 	entries [UnderWay]proposal
 	reads   Queue
 	indexes [UnderWay]readIndex
 	ready   Queue // batches to run now
-	sliced  Queue // confirmed batches waiting for their next slice
+	sliced  Queue // confirmed batches that have paused to let other work run
 	back    Queue // batches to return to their senders
 
 	// For the next entry:
@@ -145,8 +147,8 @@ func (p *Pipeline) Advance() {
 	}
 }
 
-// Lead tells the Pipeline whether this node leads the log. If another node takes over, writes that are not yet in an
-// entry go back to their senders. Writes that are in an entry wait for its outcome.
+// Lead tells the Pipeline whether this node leads the log. If the node can no longer propose, writes that are not yet
+// in an entry go back to their senders. Writes that are in an entry wait for its outcome.
 func (p *Pipeline) Lead(leads bool) {
 	p.rewind = 0
 	p.back.add(&p.sliced)

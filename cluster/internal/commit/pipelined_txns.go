@@ -6,9 +6,9 @@ import "duva/cache"
 // would wait for a round trip and an fsync per transaction. So the batches are linked through Request.Then, and share
 // an entry.
 //
-// Only the first batch, the head, is ever queued or finished. The following batches join its entry for as long as each
-// one fits completely. Once the head has run, the next batch becomes the head. If the entry doesn't run one of the
-// later batches, the client submits that batch again.
+// Only the first batch, the head, is ever queued or finished. Each following batch may join the head's entry if the
+// batch before it fits completely. Once the head has run, the next batch becomes the head. If the entry doesn't run one
+// of the later batches, the client submits that batch again.
 //
 // A client therefore has commands in only one entry at a time, so a failover cannot lose an earlier batch while keeping
 // a later one.
@@ -29,8 +29,8 @@ func (p *Pipeline) addNextBatches(r *Request, e *proposal, size int, judge Judge
 	return size, full
 }
 
-// takesNextBatch reports whether another batch may follow r, which is entirely in the entry. Execution cannot pause
-// between them, so the replies so far must be small, and nothing so far may run long.
+// takesNextBatch reports whether another batch may follow r, which is entirely in the entry. The client receives no
+// replies between the two, so the replies so far must be small, and nothing so far may run long.
 func (p *Pipeline) takesNextBatch(r *Request) bool {
 	f := &p.filling
 	for c := r.Batch.First; c != nil && r.Batch.Whole && p.allowance.space != nil; c = c.Next {

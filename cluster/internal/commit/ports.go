@@ -25,7 +25,7 @@ type Ports struct {
 
 	Submits   bool // followers build entries too, and the leader appends them; see Pipeline.Receive
 	Publishes bool // other nodes' entries also raise keyspace events on this node
-	HearsHome bool // like Publishes, but only for the home shard's keys
+	HearsHome bool // like Publishes, but only for keys outside the spread-keys list
 	Slotless  bool // clients may not know about slots, so errors don't mention them
 }
 
@@ -53,8 +53,9 @@ type Log interface {
 	// Prepare sets Pipeline.Terms and calls Pipeline.Allow for the next entry.
 	Prepare()
 
-	// Propose passes an entry to the log. If ok is true, the entry later arrives in exactly one call to Begin or Ended.
-	// term only matters with Ports.Submits: the log may only append the entry in that term, and may lose it silently.
+	// Propose passes an entry to the log. If ok is true, the owner later passes the entry to Begin, or its id to Ended.
+	// With Ports.Submits, the log may instead lose the entry without notice, and may append it only in the returned
+	// term. Otherwise term is unused.
 	Propose(id uint64, data []byte) (term uint64, ok bool)
 }
 
@@ -140,8 +141,8 @@ type Hook interface {
 	Park(r *Request) bool
 	Forget()
 
-	// Closed is called when an entry has been built. Ended is called when any entry, even another node's, has been
-	// applied or is known never to be.
+	// Closed is called when an entry has been built. Ended is called when an entry from any node has been applied, or
+	// when an entry from this Pipeline is known never to be.
 	Closed(id uint64)
 	Ended(id uint64, applied bool)
 

@@ -13,7 +13,7 @@ import (
 type proposal struct {
 	id            uint64
 	parts         Queue // the batches whose commands are in the entry; empty if this slot is unused
-	full          bool  // the entry had no room for some of the waiting batches
+	full          bool  // the entry had to end early, so another may be sent before it commits; see slot
 	unknownGrowth bool  // its effect on memory is unknown until it has been applied
 	bytes         int   // size of its commands
 	balance
@@ -99,12 +99,12 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 			}
 		case r.until != nil: // its first calls don't write, and must run before the rest is checked
 			p.refused(p.writes.Pop())
-		case r.waits: // left at the head of the queue, it would make every client wait for its origin
+		case r.waits: // the Hook stopped it, and at the head of the queue it would block every client
 			r.Batch.Waits++
 			if !p.Hook.Park(p.writes.Pop()) {
 				panic("commit: a request waits for nothing")
 			}
-		case !full: // all its writes were rejected; if the entry were full, it would have to stay queued
+		case !full: // all its writes were rejected, rather than left for the next entry
 			p.refused(p.writes.Pop())
 		}
 	}
@@ -132,10 +132,10 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		judge = r.Judge
 	}
 	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
-		if c.Answered() { // it already took effect elsewhere, and must not run twice
+		if c.Answered() { // its origin has already accepted or refused it, so it must not run
 			continue
 		}
-		// Limit the buffered replies: a batch cannot pause within an entry, and its client may not be reading.
+		// Limit the buffered replies. The client cannot drain them in the middle of an entry, and may not be reading.
 		if p.filling.copied > int64(r.Batch.Full) {
 			r.until = c
 			return size, false
@@ -146,7 +146,8 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			return size, false
 		}
 		work := p.examine(c)
-		// A long call would delay the replies to the calls already in the entry, and a preview must see their effects.
+		// A long call would delay the replies to the calls already in the entry. A call that the Hook previews must see
+		// their effects. Either one goes into the next entry.
 		if work >= cache.LongWork && size > 0 || p.awaitsPreview(c, size) {
 			return size, true
 		}
@@ -209,8 +210,8 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	return size, false
 }
 
-// replyBytes estimates the size of a read's reply. For slow commands it is a guess, chosen so that one slice's worth of
-// them can share an entry.
+// replyBytes estimates the size of a read's reply. For a command without the Fast flag, it is a guess, chosen so that
+// as many of them can share an entry as one call to Apply runs.
 func (p *Pipeline) replyBytes(c *cache.Call) int64 {
 	if c.Cmd.Flags&(cache.Fast|cache.ReadOnly) == cache.ReadOnly {
 		return pipelinedReplyBytes * slowCost / sliceCalls

@@ -24,7 +24,8 @@ type readIndex struct {
 	reads Queue // empty if the request only measures the round trip
 }
 
-// confirm requests confirmations as long as reads are waiting and a readIndex slot is free.
+// confirm requests confirmations for the waiting reads, as far as the limits in inflight.go allow. If no reads are
+// waiting, it may request one just to measure the round trip.
 func (p *Pipeline) confirm() {
 	for !p.held && (p.reads.first != nil || p.inFlight.probeDue() && !p.sealed) {
 		i, inFlight, now := 0, 0, p.Env.Elapsed()
@@ -146,7 +147,8 @@ func (p *Pipeline) continueReads(r *Request, sliced bool) bool {
 		if r = r.nextRead(); r == nil {
 			return false
 		}
-		if r.ran*slowCost < sliceCalls && !hasScript(r.Batch) { // ConfirmsScript has not seen this batch
+		// A script waits for a later turn, because ConfirmsScript has not warned the owner about this batch.
+		if r.ran*slowCost < sliceCalls && !hasScript(r.Batch) {
 			p.ready.Push(r)
 			return true
 		}
@@ -159,7 +161,7 @@ func (p *Pipeline) continueReads(r *Request, sliced bool) bool {
 	return true
 }
 
-// readSlices runs the next slice of each long read-only batch.
+// readSlices resumes the read-only batches that have paused. Each runs one slice: calls that cost about sliceCalls.
 func (p *Pipeline) readSlices() {
 	p.ready.add(&p.sliced)
 	p.Advance()

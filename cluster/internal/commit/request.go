@@ -28,8 +28,8 @@ type Request struct {
 	sendsPlain bool // it publishes outside the log, possibly after its remaining calls are proposed; see pastOf
 
 	next *Request
-	// last is the last call that runs with the entry. It is nil if the request is in no entry, in which case the batch
-	// may stop early when its reply buffer is full.
+	// last is the last call that runs with the entry. Pipeline.fail also sets it, to mark that all calls fail. If it is
+	// nil, the request is in no entry, and the batch may stop early when its reply buffer is full.
 	last *cache.Call
 	// until, if set, is the call before which the request goes back to its client, because the Hook diverts that call
 	// or the earlier replies are large, for example.

@@ -6,11 +6,13 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// These limit how much the goroutine that reads a socket applies at a time. Beyond them, waking a worker is cheaper
-// than applying the entries or searching them for scripts.
+// Limits for MayStall, which decides whether a worker applies entries instead of the goroutine that read them from a
+// socket.
 const (
-	briefBytes    = 16 << 10 // ordinary commands and scripts without loops: about a millisecond
-	searchedWords = 1 << 10  // for searching the other entries, which may contain a few large values
+	briefBytes = 16 << 10 // entries up to this total size take about a millisecond, unless they are marked Long
+	// Other entries are searched for scripts, up to this many arguments and bytes. Beyond that, waking a worker is
+	// cheaper than searching.
+	searchedWords = 1 << 10
 	searchedBytes = 1 << 20
 )
 
@@ -24,7 +26,8 @@ func (p *Pipeline) MayStall(entries []Entry) bool {
 		if length > searchedBytes || timing.Scripts > 0 && p.runsUnbounded(entry.ID(e.Data)) {
 			return true
 		}
-		// From this level on, an entry with an unbounded script is Long, however quick the script has been so far.
+		// From level.Durations on, an entry with an unbounded script is marked Long, however quick the script has been
+		// so far.
 		brief := length <= briefBytes && !timing.Long && entry.HeaderOf(e.Data).Level >= level.Durations
 		if !brief && entry.HasScript(e.Data, &words) {
 			return true

@@ -72,10 +72,10 @@ func (p *Pipeline) GiveUp() bool {
 }
 
 // Reset tells the Pipeline that a snapshot is replacing the keyspace. The snapshot may or may not include the submitted
-// entries.
+// entries, so their outcome is unknown.
 func (p *Pipeline) Reset() {
 	p.endSubmitted(Unclear, func(*proposal) bool { return true })
-	p.back.add(&p.sliced) // their confirmation was for the old keyspace
+	p.back.add(&p.sliced) // these paused reads were confirmed for the old keyspace, so they must start over
 	p.index = 0
 	p.Texts = entry.Texts{}
 	p.forgetClock()

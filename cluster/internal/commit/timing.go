@@ -81,8 +81,8 @@ type filling struct {
 	adds  int64           // bytes that its commands are expected to add on top of their arguments
 
 	// For the current client's calls so far:
-	copied    int64      // size of their replies, if memory is limited
-	built     cache.Work // a measure of the values that they may have built; see cache.Space.ForeseeAfter
+	copied    int64      // estimated size of their replies, if memory is limited
+	built     cache.Work // the work needed to read what they may add; see cache.Space.ForeseeAfter
 	uncounted bool       // one is a read-only script that may run long; no checkpoint can count its work
 }
 
@@ -119,7 +119,8 @@ func (p *Pipeline) examine(c *cache.Call) cache.Work {
 // does, so a run of quick scripts never ends an entry at a checkpoint.
 const minScriptWork = 40_000
 
-// awaitsLong reports whether an entry that may run long is in flight, or is being applied.
+// awaitsLong reports whether an entry that may run long is in flight or being applied. It only knows about entries that
+// this node has proposed, or has appended for another node.
 func (p *Pipeline) awaitsLong() bool {
 	if p.long == 0 {
 		return false

@@ -9,10 +9,10 @@ import (
 // interruption.
 //
 // Whether it may run depends on the keys that its client watches, and the Pipeline only knows their state as of the
-// entries applied so far. So it proposes such a transaction only when no other entry is in flight, and writes the
-// entry's expected index after MULTI. If the entry lands at a different index, perhaps because an earlier leader's
-// entry came first, every replica skips the transaction, and the Pipeline checks it again. So no update is lost,
-// however stale the Pipeline's view of the log is.
+// entries applied so far. So it proposes a transaction with watched keys only when no other entry is in flight, and
+// writes the entry's expected index after MULTI. If the entry lands at a different index, perhaps because an earlier
+// leader's entry came first, every replica skips the transaction, and the Pipeline checks it again. So no update is
+// lost, however stale the Pipeline's view of the log is.
 
 // Limits for transactions with watched keys.
 const (
@@ -24,7 +24,7 @@ const (
 // calls.
 func CheckTxn(b *cache.Batch, touched bool, judge Judge) cache.Verdict {
 	if b.First.Answered() {
-		return cache.Accepted // it already took effect elsewhere
+		return cache.Accepted // its origin has already accepted or refused it
 	}
 	if touched {
 		return cache.Touched
