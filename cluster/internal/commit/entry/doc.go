@@ -7,7 +7,8 @@
 //	+----------+--------+=========+============+===========================+
 //
 // Both numbers are little-endian. time is in Unix milliseconds, and every replica uses it as the current time for these
-// commands. id is random. The proposer uses it to recognize its own entry, and the n-th write uses id+n as its seed.
+// commands. id is random. The proposer uses it to recognize its own entry, and write n, counting from 0, normally uses
+// id+n as its seed.
 //
 // Some commands are control records. They are part of the format, and clients cannot write them to a log:
 //
@@ -37,8 +38,8 @@
 // it.
 //
 // The first argument of a script call is either an index into the TEXTS record or the source itself, along with the
-// call's script.Conditions, if any. If an earlier call in the entry has the same first argument, a number refers back
-// to it. This is unambiguous, because a number is not a valid Lua program.
+// call's script.Conditions, if any. If an earlier call in the entry has the same first argument, a number may refer
+// back to it. This is unambiguous, because a number is not a valid Lua program.
 //
 // # Changes
 //

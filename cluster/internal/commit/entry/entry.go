@@ -48,7 +48,7 @@ var (
 	Rewind   = row("rewind")        // sets the log's clock back from Call.Now to the entry's time
 	Load     = row(cache.Load.Name) // stores a value that did not come from a client
 
-	Checkpoint = row("check") // the entry stops here if its scripts have run too long
+	Checkpoint = row("check") // the entry stops here if its scripts have used too much time or memory
 
 	levelRow  = row("level")
 	timingRow = row("timing")
@@ -63,8 +63,8 @@ var (
 
 func row(name string) *cache.Command { return Commands.Lookup([]byte(name)) }
 
-// HasScript reports whether an entry may run a script. *words is a budget: HasScript reads at most that many arguments,
-// and subtracts the number that it read. If the entry exceeds the budget or is damaged, it conservatively returns true.
+// HasScript reports whether an entry may run a script. *words is a budget, from which HasScript subtracts the number of
+// arguments that it reads. If the entry exceeds the budget or is damaged, it conservatively returns true.
 func HasScript(data []byte, words *int) bool {
 	var buf [128][]byte // only a longer command allocates
 	for rest, _ := cutUsualHeader(data); len(rest) > 0; {
