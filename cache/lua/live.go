@@ -202,7 +202,7 @@ type walk struct {
 }
 
 // firstVisit marks an object, and reports whether this is the walk's first visit to it.
-func (w *walk) first(m *mark) bool {
+func (w *walk) firstVisit(m *mark) bool {
 	if *m == w.mark {
 		return false
 	}
@@ -216,20 +216,20 @@ func (w *walk) add(v Value) {
 	isNew := false
 	switch v.n {
 	case kindString:
-		if s := v.str(); s.mark != 0 && w.first(&s.mark) {
+		if s := v.str(); s.mark != 0 && w.firstVisit(&s.mark) {
 			w.bytes += stringSize + len(s.s)
 		}
 	case kindBox:
 		w.bytes += valueSize
 		w.addAt(v.box())
 	case kindTable:
-		isNew = v.table().state != nil && w.first(&v.table().mark)
+		isNew = v.table().state != nil && w.firstVisit(&v.table().mark)
 	case kindFunction:
-		isNew = v.function().id != 0 && w.first(&v.function().mark)
+		isNew = v.function().id != 0 && w.firstVisit(&v.function().mark)
 	case kindNative:
-		isNew = v.native().holds != nil && w.first(&v.native().mark)
+		isNew = v.native().holds != nil && w.firstVisit(&v.native().mark)
 	case kindThread:
-		isNew = v.thread() != nil && w.first(&v.thread().mark)
+		isNew = v.thread() != nil && w.firstVisit(&v.thread().mark)
 	}
 	if isNew {
 		w.open = append(w.open, v)

@@ -53,7 +53,7 @@ const (
 var anything = Operand{{{From: FromAnywhere}}}
 
 // union returns the forms that either operand can have.
-func (o Operand) or(other Operand) Operand {
+func (o Operand) union(other Operand) Operand {
 	o = slices.Clip(o)
 	for _, form := range other {
 		if !slices.ContainsFunc(o, func(known []Piece) bool { return slices.Equal(known, form) }) {
@@ -67,7 +67,7 @@ func (o Operand) or(other Operand) Operand {
 }
 
 // concat returns the forms of a concatenation.
-func (o Operand) then(right Operand) (joined Operand) {
+func (o Operand) concat(right Operand) (joined Operand) {
 	for _, a := range o {
 		for _, b := range right {
 			if len(a)+len(b) > maxPieces || len(joined) == maxForms {
@@ -103,10 +103,10 @@ func (s Site) operand(i int, later bool) (o Operand) {
 		return s.w.operand(s.arguments[i])
 	}
 	for ; i < fixed; i++ {
-		o = o.or(s.w.operand(s.arguments[i]))
+		o = o.union(s.w.operand(s.arguments[i]))
 	}
 	if more {
-		o = o.or(s.spread(s.arguments[fixed], i-fixed, later))
+		o = o.union(s.spread(s.arguments[fixed], i-fixed, later))
 	}
 	return o
 }
@@ -162,10 +162,10 @@ func (w *outliner) operand(e expression) Operand {
 		if e.and { // the left side is the result only if it is false or nil
 			return w.operand(e.right)
 		}
-		return w.operand(e.left).or(w.operand(e.right))
+		return w.operand(e.left).union(w.operand(e.right))
 	case *binaryNode:
 		if e.op == tokenConcat && !w.metatables {
-			return w.operand(e.left).then(w.operand(e.right))
+			return w.operand(e.left).concat(w.operand(e.right))
 		}
 	case *call:
 		switch name := w.callee(e); {
@@ -225,7 +225,7 @@ func (w *outliner) solve(f *flow) (o Operand) {
 		o = w.parameter(f.parameterOf, f.position, false)
 	}
 	for _, value := range f.values {
-		o = o.or(w.operand(value))
+		o = o.union(w.operand(value))
 	}
 	f.operand = o
 	return o
@@ -241,7 +241,7 @@ func (w *outliner) parameter(function *functionNode, i int, later bool) (o Opera
 		if w.fuel <= 0 {
 			return anything
 		}
-		o = o.or(caller.operand(i, later))
+		o = o.union(caller.operand(i, later))
 	}
 	return o
 }
@@ -266,7 +266,7 @@ func (w *outliner) element(table expression, at int) Operand {
 		o = w.item(f.constructor.items, at)
 	}
 	for i := 0; !stays && i < len(f.stored); i++ {
-		o = o.or(w.operand(f.stored[i]))
+		o = o.union(w.operand(f.stored[i]))
 	}
 	return o
 }

@@ -23,21 +23,21 @@ func describesRole(section string) bool { return section == "replication" || sec
 type InfoSections string
 
 // With returns s with a section added. byDefault is true if INFO includes the section by default.
-func (s InfoSections) With(name, text string, usual bool) InfoSections {
-	return InfoSections(resp.AppendCommandString([]byte(s), name, text, strconv.FormatBool(usual)))
+func (s InfoSections) With(name, text string, byDefault bool) InfoSections {
+	return InfoSections(resp.AppendCommandString([]byte(s), name, text, strconv.FormatBool(byDefault)))
 }
 
 // infoSection is a decoded element of InfoSections.
 type infoSection struct {
 	name, text string
-	usual      bool
+	byDefault  bool
 }
 
 // selectedBy reports whether the arguments of INFO select the section.
 func (s infoSection) selectedBy(args [][]byte) bool {
-	return len(args) == 0 && s.usual || slices.ContainsFunc(args, func(arg []byte) bool {
+	return len(args) == 0 && s.byDefault || slices.ContainsFunc(args, func(arg []byte) bool {
 		return cache.Is(arg, s.name) || cache.Is(arg, "all") || cache.Is(arg, "everything") ||
-			cache.Is(arg, "default") && s.usual
+			cache.Is(arg, "default") && s.byDefault
 	})
 }
 

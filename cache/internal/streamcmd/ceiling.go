@@ -60,7 +60,7 @@ func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 // help, because the consumer would keep asking for the same backlog. Instead, it gets the entries that fit now, and the
 // rest on later calls.
 func (c *Call) ration(o *reading) int64 {
-	if !c.Bounded || !c.Rations || o.silent && !o.claims {
+	if !c.Bounded || !c.Rations || o.noAck && !o.claims {
 		return math.MaxInt64
 	}
 	return c.Affords(o.workingBytes(), deliveredBytes)

@@ -125,7 +125,7 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 		c.Spend(2 * module.ScoreWork)
 		if e, ok := g.Find(p.ID); ok {
 			appendClaimed(c.Reply, &e, c.Now-p.Time, p.Count)
-			p.Time, p.Count = c.Now, oneMore(c, p.Count)
+			p.Time, p.Count = c.Now, nextDeliveryCount(c, p.Count)
 			claimed = append(claimed, p)
 			c.sendDelivered(g, o.consumer, p.Time, p.Count, p.ID)
 		}
@@ -138,8 +138,9 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 	return len(claimed)
 }
 
-// oneMore increments a delivery count. From feature level 4 on, it saturates at the maximum, which XNACK FATAL sets.
-func oneMore(c *Call, deliveries int64) int64 {
+// nextDeliveryCount increments a delivery count. From feature level 4 on, it saturates at the maximum, which XNACK
+// FATAL sets.
+func nextDeliveryCount(c *Call, deliveries int64) int64 {
 	if deliveries == math.MaxInt64 && !c.Legacy {
 		return deliveries
 	}

@@ -108,9 +108,9 @@ func (c *Call) takeConsumer(o *openedGroup, name []byte, active bool) (consumer 
 // That way, a consumer that blocks after every message doesn't cause a second log entry each time.
 const seenLately = 1000
 
-// waitsUnnoticed reports whether a consumer exists, and was seen so recently that it can start blocking without an
+// seenRecently reports whether a consumer exists, and was seen so recently that it can start blocking without an
 // update to its seen time.
-func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now int64) bool {
+func seenRecently(st *stream.Stream, g stream.Group, name []byte, now int64) bool {
 	consumer, ok := st.Consumer(g, name)
 	return ok && now-consumer.Seen < seenLately
 }
@@ -138,7 +138,7 @@ func XReadGroup(c *Call) {
 				return
 			}
 		}
-		if id == stream.MaxID && !o.silent && !c.needDelivery(&g, o.count) {
+		if id == stream.MaxID && !o.noAck && !c.needDelivery(&g, o.count) {
 			return
 		}
 		after = append(after, id)
@@ -155,7 +155,7 @@ func XReadGroup(c *Call) {
 			served++
 		} else if c.deliver(&g, &o, k == c.Keys-1) {
 			served++
-		} else if !g.Legacy && !(o.blocks && waitsUnnoticed(&g.Stream, g.group, o.consumer, c.Now)) {
+		} else if !g.Legacy && !(o.blocks && seenRecently(&g.Stream, g.group, o.consumer, c.Now)) {
 			c.takeConsumer(&g, o.consumer, false)
 		}
 		c.closeGroup(&g)
@@ -206,11 +206,11 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	if g.changes++; len(ids) == 0 {
 		return true
 	}
-	consumer := c.takeConsumer(g, o.consumer, !o.silent)
+	consumer := c.takeConsumer(g, o.consumer, !o.noAck)
 	for _, id := range ids {
 		g.Advance(&g.group, id)
 	}
-	if !o.silent {
+	if !o.noAck {
 		c.deliverNew(g, consumer, ids)
 		c.sendDelivered(g, o.consumer, c.Now, 1, ids...)
 	}
@@ -239,7 +239,7 @@ func (c *Call) deliverAgain(g *openedGroup, o *reading, after stream.ID) {
 	for _, p := range pending {
 		if e, ok := g.Find(p.ID); ok {
 			appendEntry(c.Reply, &e)
-			p.Time, p.Count = c.Now, oneMore(c, p.Count)
+			p.Time, p.Count = c.Now, nextDeliveryCount(c, p.Count)
 			g.Deliver(g.group, consumer, p)
 			c.sendDelivered(g, o.consumer, p.Time, p.Count, p.ID)
 			continue
@@ -327,9 +327,9 @@ func (c *Call) openNamedGroup(event string) (o *openedStream, g stream.Group, ok
 	return o, g, ok
 }
 
-// plausible caps the ENTRIESREAD option at the number of entries ever added to the stream. Below feature level 4, there
-// is no cap.
-func (o *openedStream) plausible(read int64) int64 {
+// capEntriesRead caps the ENTRIESREAD option at the number of entries ever added to the stream. Below feature level 4,
+// there is no cap.
+func (o *openedStream) capEntriesRead(read int64) int64 {
 	if o.Legacy {
 		return read
 	}
@@ -362,7 +362,7 @@ func XGroupCreate(c *Call) {
 	if !o.exists {
 		c.createStream(o)
 	}
-	g := o.AddGroup(c.Args[3], last, o.plausible(read))
+	g := o.AddGroup(c.Args[3], last, o.capEntriesRead(read))
 	c.sendGroup(c.Args[3], g)
 	c.closeStream(o, 1)
 	c.Reply.OK()
@@ -381,7 +381,7 @@ func XGroupSetID(c *Call) {
 		c.badSubcommand("XGROUP")
 		return
 	}
-	g.Last, g.Read = o.Last, o.plausible(read)
+	g.Last, g.Read = o.Last, o.capEntriesRead(read)
 	if string(c.Args[4]) != "$" {
 		if g.Last, ok = parseID(c.Args[4], 0, false); !ok {
 			c.Reply.Error(errStreamID)

@@ -169,7 +169,7 @@ func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	if p.Time = l.at; l.count >= 0 {
 		p.Count = l.count
 	} else if !l.justID {
-		p.Count = oneMore(c, p.Count)
+		p.Count = nextDeliveryCount(c, p.Count)
 	}
 	l.taken = append(l.taken, p)
 	c.sendDelivered(&l.openedGroup, l.name, p.Time, p.Count, p.ID)

@@ -198,7 +198,7 @@ const (
 type reading struct {
 	group, consumer []byte // nil for XREAD
 	count           int64  // maximum entries per stream
-	silent          bool   // NOACK: the entries don't become pending
+	noAck           bool   // NOACK: the entries don't become pending
 	blocks          bool   // the command has the BLOCK option
 	claims          bool   // CLAIM: idle pending entries come first
 	idle            int64  // for CLAIM, the minimum milliseconds since the last delivery
@@ -268,7 +268,7 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 			if !grouped {
 				return fail(errNoAckOption)
 			}
-			o.silent = true
+			o.noAck = true
 		default:
 			return fail(module.ErrSyntax)
 		}

@@ -89,7 +89,7 @@ func (c *Call) Idle() bool {
 	for key := range c.Keys {
 		st, g, ok := c.peekGroup(key)
 		if !ok || string(c.idOf(key)) != ">" || claims && !g.Ordered() ||
-			!waitsUnnoticed(&st, g, c.Args[OptionAt(c.Args, "group")+1], c.Now) || c.wakes(key) {
+			!seenRecently(&st, g, c.Args[OptionAt(c.Args, "group")+1], c.Now) || c.wakes(key) {
 			return false
 		}
 	}

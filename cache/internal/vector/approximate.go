@@ -77,7 +77,7 @@ func (s *Search) tryCandidate() (work int) {
 		if last > 0 {
 			next = b.best[last-1].Doc
 		}
-		s.offerBefore(doc, next)
+		s.offerPrefetch(doc, next)
 		return s.offerWork()
 	}
 	at := b.next
@@ -88,13 +88,13 @@ func (s *Search) tryCandidate() (work int) {
 	from := at &^ (lanes - 1)
 	b.next = from + kernel.firstWithin(b.estimates[from:], s.limit)
 	if within {
-		s.offerBefore(uint32(b.first+at), uint32(b.first+b.next))
+		s.offerPrefetch(uint32(b.first+at), uint32(b.first+b.next))
 	}
 	return b.next - from + s.offerWork()
 }
 
-// offerBefore considers doc as a match using its exact distance. next is the document whose vector to prefetch.
-func (s *Search) offerBefore(doc, next uint32) {
+// offerPrefetch considers doc as a match using its exact distance. next is the document whose vector to prefetch.
+func (s *Search) offerPrefetch(doc, next uint32) {
 	v, coming := s.store.vector(doc), s.store.vector(next)
 	if v == nil {
 		return

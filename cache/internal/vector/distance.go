@@ -6,9 +6,9 @@ import "math"
 // NaN. next points to a vector that it may prefetch.
 func (m Metric) distance(a, b []float32, next *float32) float32 {
 	if m == L2 {
-		return squaredDistanceBefore(a, b, next)
+		return squaredDistancePrefetch(a, b, next)
 	}
-	d := 1 - dotBefore(a, b, next)
+	d := 1 - dotPrefetch(a, b, next)
 	switch {
 	case m == Cosine && d < 0x1p-7:
 		// The subtraction has lost most of the precision. For unit vectors this formula is equivalent, and gives
@@ -35,9 +35,9 @@ func (m Metric) prepare(v []float32) {
 }
 
 // dot returns the inner product.
-func dot(a, b []float32) float32 { return dotBefore(a, b, &b[0]) }
+func dot(a, b []float32) float32 { return dotPrefetch(a, b, &b[0]) }
 
-func dotBefore(a, b []float32, next *float32) float32 {
+func dotPrefetch(a, b []float32, next *float32) float32 {
 	i := len(a) &^ (lanes - 1)
 	s0, s1, s2, s3 := kernel.products(a[:i], b[:i], next)
 	for ; i < len(a); i++ {
@@ -47,9 +47,9 @@ func dotBefore(a, b []float32, next *float32) float32 {
 }
 
 // squaredDistance returns the square of the Euclidean distance.
-func squaredDistance(a, b []float32) float32 { return squaredDistanceBefore(a, b, &b[0]) }
+func squaredDistance(a, b []float32) float32 { return squaredDistancePrefetch(a, b, &b[0]) }
 
-func squaredDistanceBefore(a, b []float32, next *float32) float32 {
+func squaredDistancePrefetch(a, b []float32, next *float32) float32 {
 	i := len(a) &^ (lanes - 1)
 	s0, s1, s2, s3 := kernel.squares(a[:i], b[:i], next)
 	for ; i < len(a); i++ {
