@@ -93,8 +93,8 @@ func (w *World) acquainted() bool {
 	return true
 }
 
-// answers reports whether the process is running and reachable from all servers.
-func (l *links) answers() bool {
+// reachable reports whether the process is running, is not paused, and can be reached from all servers.
+func (l *links) reachable() bool {
 	s, w := l.s, l.s.w
 	cut := func(other *server) bool { return !w.net.open(s.number, other.number) }
 	return l.alive() && w.Elapsed() >= s.stalled && !slices.ContainsFunc(w.servers, cut)
@@ -137,7 +137,7 @@ func (w *World) strikeWithCopies() {
 	w.intrusion.breach = w.admittedCopy
 	w.intrusion.premise = func() bool {
 		return !slices.ContainsFunc(all, func(l *links) bool { return !l.alive() || l.s.retires }) &&
-			!slices.ContainsFunc(originals, func(l *links) bool { return !l.answers() })
+			!slices.ContainsFunc(originals, func(l *links) bool { return !l.reachable() })
 	}
 	w.watchIntrusion(w.Elapsed() + 3*time.Second)
 }
@@ -202,7 +202,7 @@ func (w *World) strikeWithStranger() {
 	}
 	w.intrusion.breach = w.merged
 	w.intrusion.premise = func() bool {
-		return !s.up && (w.Plan.Reckless && witness.answers() || !slices.ContainsFunc(w.servers, isNew))
+		return !s.up && (w.Plan.Reckless && witness.reachable() || !slices.ContainsFunc(w.servers, isNew))
 	}
 	w.watchIntrusion(w.Elapsed() + lasts)
 }

@@ -64,7 +64,7 @@ func (w *World) strikeVolatile(s *server) {
 	case n < 10:
 		w.strikeNetwork(s)
 	case n < 14:
-		w.split()
+		w.partitionRandomly()
 	default:
 		w.stall(s, w.upTo(4*time.Second))
 	}
@@ -79,9 +79,9 @@ func (s *server) restart() {
 	}
 }
 
-// split partitions the servers into two random sets. The partition may last long enough for the servers to suspect that
-// a quorum is permanently lost.
-func (w *World) split() {
+// partitionRandomly divides the servers into two random sets. The partition may last long enough for the servers to
+// suspect that a quorum is permanently lost.
+func (w *World) partitionRandomly() {
 	w.sometimes("split")
 	sides := w.Uint64()
 	for _, a := range w.servers {
@@ -178,14 +178,14 @@ func (v *versions) violation(key string, called int, value string) string {
 // versioner is a client workload that writes and reads versions.
 type versioner struct {
 	*versions
-	reads  bool // the client only reads
-	called int
-	write  int // the number of the write in flight, or -1 for a read
+	readsOnly bool // the client only reads
+	called    int
+	write     int // the number of the write in flight, or -1 for a read
 }
 
 func (c *versioner) next() []string {
 	key := "r" + strconv.Itoa(c.w.Rand.IntN(c.w.Plan.Keys))
-	if c.called, c.write = c.now(), -1; c.reads || c.w.OneIn(2) {
+	if c.called, c.write = c.now(), -1; c.readsOnly || c.w.OneIn(2) {
 		return []string{"GET", key}
 	}
 	c.write, c.writes = len(c.writes), append(c.writes, versionWrite{key: key, called: c.called})
@@ -220,6 +220,6 @@ func (c *versioner) refused() {
 func (w *World) newVersioners() {
 	v := &versions{w: w}
 	for i := range 6 {
-		w.newClient("versioner"+strconv.Itoa(i), &versioner{versions: v, reads: i >= 3}).readonly = i == 5
+		w.newClient("versioner"+strconv.Itoa(i), &versioner{versions: v, readsOnly: i >= 3}).readonly = i == 5
 	}
 }

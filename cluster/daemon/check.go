@@ -66,7 +66,7 @@ const checkFailed = "duva: the check failed:\n%v\n"
 // check implements --check. It reports problems with the configuration, and with the files, host names and memory that
 // the server would need. err is the error from loading the configuration.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
-	errs := []error{err, settle(cfg)}
+	errs := []error{err, completeConfig(cfg)}
 	disk := vfs.OS(cfg.Dir)
 	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil {
 		fmt.Fprintf(stderr, checkFailed, errors.Join(append(errs, err)...))

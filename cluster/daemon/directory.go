@@ -25,15 +25,15 @@ func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Di
 	if cfg.InMemory() {
 		return vfs.Discard, nil
 	}
-	closeSecrets(cfg, disk, log)
+	restrictSecrets(cfg, disk, log)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
 }
 
-// closeSecrets restricts the permissions of files with secrets that an older release left accessible to all users. The
-// server might otherwise never rewrite them.
-func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
+// restrictSecrets restricts the permissions of files with secrets that an older release left accessible to all users.
+// The server might otherwise never rewrite them.
+func restrictSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 	names := []string{datadir.Manifest, cfg.DBFilename + datadir.UsersSuffix}
 	// Without a member's write-ahead log in the directory, files with these names may be the operator's own.
 	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 {
@@ -80,7 +80,7 @@ func enterVolume(cfg *config.Config) error {
 // may share a directory, and the second one gets a warning. If this server has a log or is about to create one, sharing
 // is an error, because the other server would load that log instead of its RDB file at its next startup. Any other
 // failure to lock the directory is ignored.
-func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
+func (p *process) lockDirectory(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
 	if cfg.InMemory() { // nodes with storage memory may share a directory
 		return func() error { return nil }, nil
@@ -93,9 +93,9 @@ func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	if !errors.Is(err, vfs.ErrLocked) {
 		return release, nil
 	}
-	p.crowded = fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
+	p.sharedDirErr = fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
 	if cfg.AppendOnly || persist.Exists(disk) == nil {
-		return release, p.crowded
+		return release, p.sharedDirErr
 	}
 	log.Warn("another server uses this directory; with the same dbfilename, they overwrite each other's RDB file: "+
 		"change --dir or --dbfilename", "dir", cfg.Dir, "dbfilename", cfg.DBFilename)

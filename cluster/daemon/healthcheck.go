@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	healthFlag   = "--healthcheck"
-	entryPoint   = "/duva"           // the container images' entry point
-	firstCommand = "/proc/1/cmdline" // in a container, the entry point and its arguments
+	healthFlag  = "--healthcheck"
+	entryPoint  = "/duva"           // the container images' entry point
+	initCmdline = "/proc/1/cmdline" // in a container, the entry point and its arguments
 )
 
 // withContainerSettings gives an image's health check the arguments of the container's server, such as its
@@ -21,7 +21,7 @@ func withContainerSettings(args, env []string, files config.Files) []string {
 	if !slices.Equal(args, []string{healthFlag}) {
 		return args
 	}
-	line, err := files.Read(firstCommand)
+	line, err := files.Read(initCmdline)
 	words := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
 	program := slices.Index(words, entryPoint) // "docker run --init" puts its own program first
 	if err != nil || program < 0 {

@@ -12,7 +12,7 @@ import (
 
 // containerFiles returns the files of a container whose first process has a command line.
 func containerFiles(line string) config.Files {
-	texts := map[string]string{firstCommand: strings.ReplaceAll(line+" ", " ", "\x00"), "duva.conf": "port 7000\n"}
+	texts := map[string]string{initCmdline: strings.ReplaceAll(line+" ", " ", "\x00"), "duva.conf": "port 7000\n"}
 	return config.Files{Read: func(name string) ([]byte, error) {
 		if text, ok := texts[name]; ok {
 			return []byte(text), nil

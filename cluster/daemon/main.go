@@ -19,7 +19,7 @@ import (
 const (
 	exitFailed  = 1 // the server could not start or continue, or a tool such as --do or --healthcheck failed
 	exitUsage   = 2 // the configuration is invalid, --check found a problem, or --init refused to run
-	exitHurried = 3 // a repeated SIGINT interrupted the shutdown
+	exitForced  = 3 // a repeated SIGINT interrupted the shutdown
 	exitPartial = 4 // --recover wrote its file, but slots are missing or files are corrupt
 )
 
@@ -95,7 +95,7 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		return recoverKeys(cfg, stdout, stderr)
 	}
 	next := netio.NextSettings(cfg, args, env)
-	if err := settle(cfg); err != nil {
+	if err := completeConfig(cfg); err != nil {
 		fmt.Fprintf(stderr, "duva: %v\n", err)
 		return exitUsage
 	}

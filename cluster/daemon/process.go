@@ -39,14 +39,14 @@ type process struct {
 
 	nextSettings func() (*config.Config, error) // see node.Ports
 
-	crowded error // set if another server uses the directory; any attempt to create a write-ahead log returns it
+	sharedDirErr error // set if another server uses the directory; any attempt to create a write-ahead log returns it
 
-	again    interrupts
-	now      func() time.Time
-	signals  chan os.Signal // signals are dropped if the buffer is full; they would change nothing
-	shutdown chan struct{}  // signaled by the SHUTDOWN command
-	loaded   chan error     // receives the result of loading the RDB file, once
-	failed   chan error     // receives the error if the server cannot continue
+	interrupts interrupts
+	now        func() time.Time
+	signals    chan os.Signal // signals are dropped if the buffer is full; they would change nothing
+	shutdown   chan struct{}  // signaled by the SHUTDOWN command
+	loaded     chan error     // receives the result of loading the RDB file, once
+	failed     chan error     // receives the error if the server cannot continue
 }
 
 // serve runs the server until a signal, SHUTDOWN or a fatal error, and returns the exit status.
@@ -66,7 +66,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 		os.Exit(status)
 	}})
 	disk := vfs.OS(cfg.Dir)
-	release, err := p.claim(disk)
+	release, err := p.lockDirectory(disk)
 	defer release()
 	if err == nil {
 		err = p.open(disk, level)
@@ -79,7 +79,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	go p.server.Serve()
 	go p.operators.Serve()
 	status := p.wait()
-	if status == exitHurried {
+	if status == exitForced {
 		return status
 	}
 	return p.stop(status)
@@ -129,7 +129,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	ports := p.ports(disk, level, collector)
 	p.origins, ports.Origins = origins, origins
 	ports.Users, ports.NextSettings = users, p.nextSettings
-	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.fail, p.crowded, collector.Exhausted)
+	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.fail, p.sharedDirErr, collector.Exhausted)
 	if err != nil {
 		listeners.Close()
 		web.Close()

@@ -32,8 +32,8 @@ func locate(cfg *config.Config) error {
 	return nil
 }
 
-// settle completes the configuration with values that only the operating system knows.
-func settle(cfg *config.Config) error {
+// completeConfig fills in the values that only the operating system knows.
+func completeConfig(cfg *config.Config) error {
 	if err := locate(cfg); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func TestCheckReportsFaultsOfSettingsAndFilesTogether(t *testing.T) {
 func TestSettingsAreLoweredToTheMachine(t *testing.T) {
 	cfg, err := config.Load([]string{"--io-threads", "128", "--maxclients", "100000000"}, nil, nil)
 	require.NoError(t, err)
-	require.NoError(t, settle(cfg))
+	require.NoError(t, completeConfig(cfg))
 	assert.Equal(t, min(128, runtime.GOMAXPROCS(0)), cfg.Threads)
 	assert.Equal(t, machine.MaxClients(), cfg.MaxClients)
 	assert.Len(t, cfg.Warnings, 2)

@@ -33,20 +33,20 @@ func (p *process) wait() (status int) {
 			p.log.Error("unrecoverable error: the server must stop", "error", err)
 			return exitFailed
 		case s := <-p.signals:
-			switch hurry := p.again.hurry(s, p.now()); {
+			switch hurry := p.interrupts.forcesExit(s, p.now()); {
 			case saved == nil:
 				p.log.Info("shutdown requested; stopping", "signal", s.String())
 				saved = make(chan bool, 1)
 				go func() { saved <- save(p.node, s, p.log) }()
 			case hurry:
 				p.log.Warn("forced shutdown: stopped without saving the RDB file", "signal", s.String())
-				return exitHurried
+				return exitForced
 			}
 		case done := <-saved:
 			if done {
 				return 0
 			}
-			saved, p.again = nil, interrupts{}
+			saved, p.interrupts = nil, interrupts{}
 		case <-p.shutdown:
 			p.log.Info("shutdown requested; stopping", "command", "SHUTDOWN")
 			return 0
@@ -98,9 +98,9 @@ func (p *process) stop(status int) int {
 			p.log.Info("shutdown complete; server stopped")
 			return status
 		case s := <-p.signals:
-			if p.again.hurry(s, p.now()) {
+			if p.interrupts.forcesExit(s, p.now()) {
 				p.log.Warn("forced shutdown: stopped immediately, so replies may be lost", "signal", s.String())
-				return exitHurried
+				return exitForced
 			}
 		}
 	}
@@ -140,12 +140,12 @@ type interrupts struct {
 	at   time.Time
 }
 
-const echo = 200 * time.Millisecond // a SIGINT this soon after another counts as the same one
+const repeatWindow = 200 * time.Millisecond // a SIGINT this soon after another counts as the same one
 
-// hurry reports whether the signal s must end a shutdown immediately.
-func (i *interrupts) hurry(s os.Signal, now time.Time) bool {
+// forcesExit reports whether the signal s must end a shutdown immediately.
+func (i *interrupts) forcesExit(s os.Signal, now time.Time) bool {
 	again := s == syscall.SIGINT && i.last == s
-	if again && now.Sub(i.at) < echo {
+	if again && now.Sub(i.at) < repeatWindow {
 		return false
 	}
 	i.last, i.at = s, now

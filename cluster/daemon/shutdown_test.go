@@ -49,10 +49,10 @@ func TestOnlyARepeatedSIGINTInterruptsTheLastDump(t *testing.T) {
 	}()
 	clock := time.Time{}
 	now := func() time.Time {
-		clock = clock.Add(echo)
+		clock = clock.Add(repeatWindow)
 		return clock
 	}
-	assert.Equal(t, exitHurried, (&process{log: log, node: n, loaded: loaded, now: now, signals: signals}).wait())
+	assert.Equal(t, exitForced, (&process{log: log, node: n, loaded: loaded, now: now, signals: signals}).wait())
 	select {
 	case <-sent:
 	default:
@@ -66,7 +66,7 @@ func TestOnlyARepeatedSIGINTInterruptsTheLastDump(t *testing.T) {
 func TestAnEchoOfSIGINTDoesNotHurry(t *testing.T) {
 	var i interrupts
 	now := time.Now()
-	assert.False(t, i.hurry(syscall.SIGINT, now))
-	assert.False(t, i.hurry(syscall.SIGINT, now.Add(echo-1)))
-	assert.True(t, i.hurry(syscall.SIGINT, now.Add(echo)))
+	assert.False(t, i.forcesExit(syscall.SIGINT, now))
+	assert.False(t, i.forcesExit(syscall.SIGINT, now.Add(repeatWindow-1)))
+	assert.True(t, i.forcesExit(syscall.SIGINT, now.Add(repeatWindow)))
 }

@@ -22,13 +22,13 @@ type Weight struct {
 
 // These limits keep the keys in a Heaviest within 4 MiB.
 const (
-	maxWeighed   = 4096
-	weighedBytes = 1024 // longer keys are truncated
+	maxWeighed         = 4096
+	maxWeighedKeyBytes = 1024 // longer keys are truncated
 )
 
 // Add adds weight to a key's total.
 func (h *Heaviest) Add(key []byte, weight int64) {
-	key = key[:min(len(key), weighedBytes)]
+	key = key[:min(len(key), maxWeighedKeyBytes)]
 	if i, known := h.places[string(key)]; known {
 		h.weights[i].Sum += weight
 		return

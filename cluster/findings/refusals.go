@@ -3,8 +3,8 @@ package findings
 import "time"
 
 const (
-	refusalTerm = 10 * time.Second // how long an OOM reply counts as recent
-	stalledDisk = 20 * time.Second
+	refusalWindow = 10 * time.Second // how long an OOM reply counts as recent
+	stalledDisk   = 20 * time.Second
 )
 
 // Refusals tracks the number of OOM error replies. Memory usage alone does not show whether writes fail: a large value
@@ -17,7 +17,7 @@ type Refusals struct {
 // Note records the total number of OOM replies so far. CONFIG RESETSTAT may have lowered it.
 func (r *Refusals) Note(count int64, now time.Duration) {
 	if count > r.count {
-		r.until = now + refusalTerm
+		r.until = now + refusalWindow
 	}
 	r.count = count
 }
@@ -44,8 +44,8 @@ func findFullMemory(f *Facts, found func(string, string)) {
 	}
 }
 
-// writesRefused has a longer delay than refusalTerm, so that a single command cannot trigger it.
-var writesRefused = rule{id: "writes-refused", severity: Critical, memory: true, after: refusalTerm + 5*time.Second,
+// writesRefused has a longer delay than refusalWindow, so that a single command cannot trigger it.
+var writesRefused = rule{id: "writes-refused", severity: Critical, memory: true, after: refusalWindow + 5*time.Second,
 	when: "clients keep getting OOM errors, although this server has free memory or keys to evict",
 	advice: "Raise maxmemory on all nodes, since every replica needs room for a write, or write smaller values. INFO " +
 		"commandstats shows which commands were rejected.",

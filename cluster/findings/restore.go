@@ -26,8 +26,8 @@ func (r Restore) String() string {
 	return fmt.Sprintf("the cluster restores its keys: %d %%", 100*r.Done/r.Bytes)
 }
 
-// restoreTerm is how long an incomplete restore is reported.
-const restoreTerm = 24 * time.Hour
+// restoreWindow is how long an incomplete restore is reported.
+const restoreWindow = 24 * time.Hour
 
 func findFailedRestore(f *Facts, found func(string, string)) {
 	if r := f.Backups.Restore; r.Running() && r.Problem != "" {
@@ -36,7 +36,7 @@ func findFailedRestore(f *Facts, found func(string, string)) {
 }
 
 func findIncompleteRestore(f *Facts, found func(string, string)) {
-	if r := f.Backups.Restore; r.Ended != 0 && r.Problem != "" && f.Date-r.Ended < restoreTerm.Milliseconds() {
+	if r := f.Backups.Restore; r.Ended != 0 && r.Problem != "" && f.Date-r.Ended < restoreWindow.Milliseconds() {
 		found("", "The restore may be incomplete: "+r.Problem+".")
 	}
 }

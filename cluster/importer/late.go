@@ -64,7 +64,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 				return err
 			}
 		}
-		if aboutValue(r.Fault) {
+		if isValueError(r.Fault) {
 			return nil
 		}
 	}
@@ -103,9 +103,9 @@ func overwrites(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Has(cache.Overwrites) || cmd.Name == "set" && (len(args) == 3 || isLifetime(args[3]))
 }
 
-// aboutValue reports whether an error reply has one of the codes that a missing key or an unexpected value causes. Such
-// a command has had no effect.
-func aboutValue(errMsg string) bool {
+// isValueError reports whether an error reply has one of the codes that a missing key or an unexpected value causes.
+// Such a command has had no effect.
+func isValueError(errMsg string) bool {
 	code, _, _ := strings.Cut(errMsg, " ")
 	return code == "ERR" || code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "BUSYKEY"
 }

@@ -153,10 +153,10 @@ func (p *Pieces) suitsCommands() bool {
 	return p.longest <= p.staging.Longest
 }
 
-var counters = [...]string{rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN", rdb.SortedSet: "ZCARD", rdb.Stream: "XLEN"}
+var countCommands = [...]string{rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN", rdb.SortedSet: "ZCARD", rdb.Stream: "XLEN"}
 
 // Count returns the command that counts the elements under the temporary name.
-func (p *Pieces) Count() [][]byte { return command(counters[p.Item.Type.Shape()], p.Name) }
+func (p *Pieces) Count() [][]byte { return command(countCommands[p.Item.Type.Shape()], p.Name) }
 
 // Send calls put with each command needed to create the container under its temporary name, without its deadline.
 func (p *Pieces) Send(put func(args [][]byte) error) (err error) {

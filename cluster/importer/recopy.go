@@ -24,11 +24,11 @@ const maxFutile = 3
 
 // recopying is the state of the passes that copy the keys that are set aside.
 type recopying struct {
-	queue  []Key // the keys that remain in this pass
-	batch  []Key // the batch being copied, until PassedEarlyCopies
-	began  int   // number of keys when the last pass began; 0 once that pass has been evaluated
-	futile int   // consecutive passes that did not halve the number of keys
-	floor  int   // start no pass for this many keys or fewer, because earlier passes could not reduce them
+	queue   []Key // the keys that remain in this pass
+	batch   []Key // the batch being copied, until PassedEarlyCopies
+	initial int   // number of keys when the last pass began; 0 once that pass has been evaluated
+	futile  int   // consecutive passes that did not halve the number of keys
+	floor   int   // start no pass for this many keys or fewer, because earlier passes could not reduce them
 }
 
 // NeedsCopies reports whether keys should be copied before FINISH, now or after PassedEarlyCopies.
@@ -37,8 +37,8 @@ func (p *Plan) NeedsCopies() bool {
 	if len(r.queue) > 0 || len(r.batch) > 0 {
 		return true
 	}
-	if r.began > 0 {
-		if late > r.began/2 {
+	if r.initial > 0 {
+		if late > r.initial/2 {
 			r.futile++
 		} else {
 			r.futile, r.floor = 0, 0
@@ -46,7 +46,7 @@ func (p *Plan) NeedsCopies() bool {
 		if r.futile == maxFutile {
 			r.futile, r.floor = 0, 2*late
 		}
-		r.began = 0
+		r.initial = 0
 	}
 	return late > max(copyBatch, r.floor)
 }
@@ -59,7 +59,7 @@ func (p *Plan) CopyAll() {
 		p.aside[key] = min(until, untilRecopied)
 	}
 	p.failed = 0
-	p.recopy.queue, p.recopy.began = slices.Collect(maps.Keys(p.aside)), 0
+	p.recopy.queue, p.recopy.initial = slices.Collect(maps.Keys(p.aside)), 0
 }
 
 // NextCopies returns the keys to copy now, if any. Ended must have been called for all commands. The caller then calls
@@ -70,7 +70,7 @@ func (p *Plan) NextCopies() []Key {
 		return nil
 	}
 	if len(r.queue) == 0 {
-		r.began = len(p.aside) - p.failed
+		r.initial = len(p.aside) - p.failed
 		r.queue = slices.AppendSeq(make([]Key, 0, len(p.aside)), maps.Keys(p.aside))
 	}
 	for ; len(r.queue) > 0 && len(r.batch) < copyBatch; r.queue = r.queue[1:] {
@@ -89,7 +89,7 @@ func (p *Plan) NextCopies() []Key {
 func (p *Plan) CopiesFailed() error {
 	batch := p.recopy.batch
 	p.PassedEarlyCopies()
-	p.recopy.began = 0 // don't evaluate this pass, because it says nothing about how fast keys are set aside
+	p.recopy.initial = 0 // don't evaluate this pass, because it says nothing about how fast keys are set aside
 	for _, key := range batch {
 		if err := p.putAside(key, untilRecopied); err != nil {
 			return err
