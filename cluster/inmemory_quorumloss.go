@@ -40,7 +40,7 @@ func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 	case clusterjoin.PollAll:
 		a.pollMembers()
 	case clusterjoin.TellSilent:
-		a.tellSilent(a.quorumLoss.Silent())
+		a.logUnreachable(a.quorumLoss.Silent())
 	case clusterjoin.RenewShards:
 		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.meta.busy {
 			a.proposeOwn(e)
@@ -84,8 +84,8 @@ func (a *memberActor) pollMembers() {
 	})
 }
 
-// tellSilent logs the unreachable addresses that prevent the polls from reaching a verdict.
-func (a *memberActor) tellSilent(list string) {
+// logUnreachable logs the unreachable addresses that prevent the polls from reaching a verdict.
+func (a *memberActor) logUnreachable(list string) {
 	advice := "if they are permanently gone, restart all nodes without them in join, which deletes all keys"
 	if a.groups.LeadsMeta() {
 		advice = "if they are permanently gone, run CLUSTER FORGET for each, which deletes the keys in the affected " +
@@ -106,7 +106,7 @@ func (a *memberActor) dissolve() {
 
 // startOver leaves a dissolved cluster. The node then looks for a cluster as if it had just started.
 func (a *memberActor) startOver() {
-	shape := a.former.with(a.leftReplicated(), a.m.Node.Config().Redirect)
+	shape := a.former.with(a.hasBegunSharding(), a.m.Node.Config().Redirect)
 	newID := a.quorumLoss.NeedsNewID(a.facts())
 	next := a.discovery.ForNextCluster()
 	a.dissolve()
@@ -139,8 +139,8 @@ func (f formerShape) with(split bool, redirect config.Redirect) formerShape {
 	return formerShape{split: true, redirects: f.redirects || redirect == config.RedirectMoved}
 }
 
-// leftReplicated reports whether the first split of a replicated cluster has begun.
-func (a *memberActor) leftReplicated() bool {
+// hasBegunSharding reports whether the first split of a replicated cluster has begun.
+func (a *memberActor) hasBegunSharding() bool {
 	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
 }
 
@@ -157,7 +157,7 @@ func (a *memberActor) splitAgain() {
 	}
 	command := []string{"cluster", "split", "0", "force"}
 	switch leader := a.metaLeader(); {
-	case a.leftReplicated():
+	case a.hasBegunSharding():
 		former.split = false
 		a.log.Info("the new cluster is now sharded, like the one that lost its quorum")
 	case leader == "":

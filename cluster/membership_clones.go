@@ -164,9 +164,9 @@ func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
 	if !m.linked.Load() {
 		return clusterjoin.Verdict{Pending: true}
 	}
-	var holds bool
-	m.admission.use(func(g *admission) { holds = g.Admitted(proc) })
-	if holds { // fast path that avoids listing the connections
+	var admitted bool
+	m.admission.use(func(g *admission) { admitted = g.Admitted(proc) })
+	if admitted { // fast path that avoids listing the connections
 		return clusterjoin.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }

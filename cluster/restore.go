@@ -54,14 +54,14 @@ func parseRestoreMark(body string) (r restoreMark) {
 
 // restoring holds this node's state in a restore.
 type restoring struct {
-	mark    restoreMark // zero unless the cluster started with a restore
-	founds  bool        // this node has yet to complete step 1
-	started bool        // this node has called Ports.Restore
+	mark     restoreMark // zero unless the cluster started with a restore
+	founding bool        // this node has yet to complete step 1
+	started  bool        // this node has called Ports.Restore
 }
 
 // begin makes this node the restorer of the cluster that it is creating, and blocks clients.
 func (r *restoring) begin(m *Member) {
-	r.founds = true
+	r.founding = true
 	r.mark = restoreMark{findings.Restore{Began: m.sys.NowMillis()}, idText(m.self.Load().Node)}
 	m.Node.ShowRestore(r.mark.Restore)
 }
@@ -117,9 +117,9 @@ func (a *memberActor) keepRestore() {
 	r := &a.restore
 	switch {
 	case !r.mark.Running() || r.started || a.edits.Busy() || a.topo.Member(a.self()) == nil:
-	case r.founds:
+	case r.founding:
 		a.queueEdit(ownEdit(shareddefs.Demands, r.mark.change, a.endFounding))
-	case a.restores() && a.m.ports.Restore != nil:
+	case a.isRestorer() && a.m.ports.Restore != nil:
 		r.started = true
 		a.m.ports.Restore()
 	// A node that has its own RDB file must not become the restorer, because that file holds different keys.
@@ -138,11 +138,11 @@ func (a *memberActor) endFounding(storeErr error) {
 		a.m.ports.Stop(fmt.Errorf("cannot create the cluster: %w", err))
 		return
 	}
-	a.life.takesOver, a.restore.founds = false, false
+	a.life.takesOver, a.restore.founding = false, false
 }
 
-// restores reports whether a restore is in progress with this node as the restorer.
-func (a *memberActor) restores() bool {
+// isRestorer reports whether a restore is in progress with this node as the restorer.
+func (a *memberActor) isRestorer() bool {
 	return a.restore.mark.Running() && a.restore.mark.restorer == idText(a.self()) && !a.life.forgotten
 }
 
@@ -164,7 +164,7 @@ func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err 
 	m.certainly(answered{func(a *memberActor) {
 		restores := false
 		report := func() []topology.TextChange {
-			restores = a.restores()
+			restores = a.isRestorer()
 			if !restores {
 				return nil
 			}

@@ -13,7 +13,7 @@ func TestANodeRestoresOnlyWhileTheMarkAsksItTo(t *testing.T) {
 	a := idleActor(t)
 	restores := func(restorer raft.NodeID, r findings.Restore) bool {
 		a.restore.mark = parseRestoreMark(restoreMark{r, idText(restorer)}.change()[0].Body)
-		return a.restores()
+		return a.isRestorer()
 	}
 	assert.True(t, restores(a.self(), findings.Restore{Began: 1}))
 	assert.False(t, restores(a.self(), findings.Restore{Began: 1, Ended: 2}))

@@ -69,7 +69,7 @@ func (a *memberActor) divide(g raft.Group) string {
 		return name + " has no complete replica"
 	}
 	switch {
-	case a.m.spread.unsure.Load():
+	case a.m.spread.unconfirmed.Load():
 		return name + a.m.spreadObstacle()
 	case splits.Backlogged(f, g):
 		return name + " writes the snapshots of an earlier split"

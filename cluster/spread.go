@@ -37,7 +37,7 @@ type spreadState struct {
 
 	// unconfirmed is set while the active list may be wrong, in which case the node must not divide its hash tables for
 	// a split. It may be read from any goroutine.
-	unsure atomic.Bool
+	unconfirmed atomic.Bool
 }
 
 // spreadList returns the active spread-keys list.
@@ -75,7 +75,7 @@ func (m *Member) storeSpread(list string) error {
 	want := spreadkeys.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
 	needed := list != "" || s.cluster.List != "" || s.stored != spreadkeys.Record{}
 	if needed && want != s.stored {
-		s.unsure.Store(true)
+		s.unconfirmed.Store(true)
 		m.directory.Lock()
 		defer m.directory.Unlock()
 		if m.directory.left {
@@ -86,7 +86,7 @@ func (m *Member) storeSpread(list string) error {
 		}
 		s.stored = want
 	}
-	s.unsure.Store(needed && s.cluster != spreadkeys.Choice{List: list, Fixed: true})
+	s.unconfirmed.Store(needed && s.cluster != spreadkeys.Choice{List: list, Fixed: true})
 	return nil
 }
 
@@ -235,7 +235,7 @@ func (a *memberActor) keepSpread() {
 	if fixed := spreadkeys.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
 		s.cluster = fixed
 	}
-	settled := !s.unsure.Load() && s.cluster.List == m.spreadList()
+	settled := !s.unconfirmed.Load() && s.cluster.List == m.spreadList()
 	if settled || !s.cluster.Fixed || a.homeless() || a.now() < s.retryAt {
 		return
 	}
@@ -245,7 +245,7 @@ func (a *memberActor) keepSpread() {
 	}
 	unsplit := m.cfg.Replicated && len(s.splits) == 0 && a.topo.Version != 0 && a.known().Shown.Has(0)
 	switch {
-	case !s.unsure.Load():
+	case !s.unconfirmed.Load():
 		s.resumeSplits()
 	case s.cluster.List != m.spreadList() && !unsplit:
 		m.ports.Stop(spreadkeys.Mismatch(m.spreadList(), s.cluster.List))
@@ -304,13 +304,13 @@ type memberShard struct {
 func (s memberShard) Split(done func()) {
 	spread := &s.m.spread
 	split := func() { s.node.SplitShard(s.shard, done) }
-	if !spread.unsure.Load() {
+	if !spread.unconfirmed.Load() {
 		split()
 		return
 	}
 	s.m.certainly(answered{func(a *memberActor) {
 		spread.splits = append(spread.splits, split)
-		if !spread.unsure.Load() || a.life.abandoned {
+		if !spread.unconfirmed.Load() || a.life.abandoned {
 			spread.resumeSplits()
 		}
 	}})

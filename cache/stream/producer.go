@@ -149,14 +149,14 @@ func (p *producer) rankOf(k uint64) uint64 {
 
 // lookup returns the numeric key that maps a message's name to its entry id.
 func (p *producer) lookup(name []byte) uint64 {
-	return kindMessageName | p.number<<numberAt | spread(name)>>(64-numberAt)
+	return kindMessageName | p.number<<numberAt | hashName(name)>>(64-numberAt)
 }
 
-func producerKey(name []byte) uint64 { return kindProducerName | spread(name)>>(64-kindAt) }
+func producerKey(name []byte) uint64 { return kindProducerName | hashName(name)>>(64-kindAt) }
 
-// spread is the FNV-1a hash with a final multiplication. It only serves to avoid comparing names: the order of replies
-// and RDB files doesn't depend on it.
-func spread(name []byte) uint64 {
+// hashName is the FNV-1a hash with a final multiplication. It only serves to avoid comparing names: the order of
+// replies and RDB files doesn't depend on it.
+func hashName(name []byte) uint64 {
 	h := uint64(0xcbf29ce484222325)
 	for _, c := range name {
 		h = (h ^ uint64(c)) * 0x100000001b3

@@ -80,9 +80,10 @@ func (t *Container) appendSummary(value []byte) []byte {
 	return appendDeadline(appendDeadline(value, first), end)
 }
 
-// resum updates the summary after a field has changed or, if it can't, leaves Value to recompute it. old and deadline
-// are the field's deadlines before and after the change: 0 if it has none, or the constant absent if it doesn't exist.
-func (h *ExpiringHash) resum(old, deadline int64) {
+// updateSummary updates the summary after a field has changed or, if it can't, leaves Value to recompute it. old and
+// deadline are the field's deadlines before and after the change: 0 if it has none, or the constant absent if it
+// doesn't exist.
+func (h *ExpiringHash) updateSummary(old, deadline int64) {
 	if !h.summed {
 		return
 	}
@@ -168,11 +169,11 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 	var p path
 	if added = !h.find(&p, k, field); added {
 		h.insert(&p, k, e)
-		h.resum(absent, deadline)
+		h.updateSummary(absent, deadline)
 	} else {
 		_, _, old = fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
 		h.replace(&p, k, e)
-		h.resum(old, deadline)
+		h.updateSummary(old, deadline)
 	}
 	h.reindex(k, field, old, deadline)
 	return old, added
@@ -197,7 +198,7 @@ func (h *ExpiringHash) SetDeadline(field []byte, deadline int64) {
 	_, stored := pair(entry(h.edit(p[0].block), h.width, p[0].i))
 	old := readDeadline(stored)
 	appendDeadline(stored[:0], deadline)
-	h.resum(old, deadline)
+	h.updateSummary(old, deadline)
 	h.reindex(k, field, old, deadline)
 }
 
@@ -210,7 +211,7 @@ func (h *ExpiringHash) Delete(field []byte) bool {
 	}
 	_, _, old := fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
 	h.remove(&p, 1)
-	h.resum(old, absent)
+	h.updateSummary(old, absent)
 	h.reindex(k, field, old, 0)
 	return true
 }
