@@ -33,8 +33,8 @@ func standalone(j *cluster.Journal) mode {
 // start starts the node. It is a cluster member if the configuration or an existing write-ahead log calls for that, and
 // otherwise standalone, with or without a log. stop is called with the reason if the process must exit later. See
 // process.sharedDirErr and netio.Peers.Exhausted for the last two parameters.
-func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), sharedDirErr error,
-	exhausted func() bool) (n *node.Node, end mode, err error) {
+func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error),
+	sharedDirErr error, exhausted func() bool) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
 	if err := cluster.HandOver(func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal); err != nil {
 		return nil, end, err
