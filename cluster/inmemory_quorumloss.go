@@ -39,7 +39,7 @@ func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 		}
 	case clusterjoin.PollAll:
 		a.pollMembers()
-	case clusterjoin.TellSilent:
+	case clusterjoin.ReportSilent:
 		a.logUnreachable(a.quorumLoss.Silent())
 	case clusterjoin.RenewShards:
 		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.meta.busy {
@@ -63,7 +63,7 @@ func (a *memberActor) answerPoll(from *peer.Identity, q *question) *clusterjoin.
 		return nil
 	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
 		return nil
-	case q.Dissolved && a.facts().Follows():
+	case q.Dissolved && a.facts().FollowsDissolution():
 		defer a.startOver()
 	}
 	return a.known().Reports.States(a.topo.Version)

@@ -18,7 +18,7 @@ func (a *memberActor) facts() clusterjoin.Facts {
 		Self: clusterjoin.Process(a.m.Self()), Now: a.now(),
 		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
 		Led: a.known().Led(groups.Meta), Leads: a.groups.LeadsMeta(),
-		Votes: groups.Votes(meta), Promised: meta.View.Last > 0,
+		Votes: groups.Votes(meta), HasEntries: meta.View.Last > 0,
 		Created: a.life.created, TakesOver: a.life.takesOver, Restoring: a.restore.mark.Running(),
 		Written:   a.m.Node.Written(),
 		Forgotten: a.life.forgotten, Abandoned: a.life.abandoned, Stopping: a.life.leaving,

@@ -61,7 +61,7 @@ func (a *memberActor) claimSlots() {
 func (a *memberActor) callMissing(addresses []string, linked int) {
 	leader, known := a.known().Leader(groups.Meta)
 	led := known && a.neighbours.Linked(leader)
-	if !a.reuseGuard.Calls(a.facts(), linked, led) {
+	if !a.reuseGuard.ShouldCall(a.facts(), linked, led) {
 		return
 	}
 	for _, address := range addresses {
@@ -71,7 +71,7 @@ func (a *memberActor) callMissing(addresses []string, linked int) {
 
 // missed handles a callMissing message from another cluster.
 func (a *memberActor) missed(by *peer.Identity) {
-	if !a.reuseGuard.Missed(a.facts(), clusterjoin.Process(*by)) {
+	if !a.reuseGuard.HandleCall(a.facts(), clusterjoin.Process(*by)) {
 		return
 	}
 	a.log.Error("not serving keys, because another cluster expects one of its nodes at this address: start with an "+

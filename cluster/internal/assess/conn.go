@@ -30,10 +30,10 @@ var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
 // conn sends pipelines to a node, and pauses between them so that it uses the node only half of the time.
 type conn struct {
 	*outbound.RedisConn
-	answered bool // the node has replied before, so its address is correct
-	selected int
-	queued   int       // commands in Out
-	rested   time.Time // when the current pause ends
+	answered    bool // the node has replied before, so its address is correct
+	selected    int
+	queued      int       // commands in Out
+	pausedUntil time.Time // when the current pause ends
 }
 
 // queue adds a command to the next pipeline.
@@ -68,11 +68,11 @@ func (c *conn) flush() ([]resp.Value, error) {
 }
 
 func (c *conn) exchange() ([]byte, error) {
-	time.Sleep(time.Until(c.rested))
+	time.Sleep(time.Until(c.pausedUntil))
 	began := time.Now()
 	_ = c.SetDeadline(began.Add(replyTime))
 	answer, size, err := outbound.Exchange(c.Conn, c.Out, c.queued, maxReplyBytes)
-	c.rested = pauseEnd(c.rested, began, time.Now())
+	c.pausedUntil = pauseEnd(c.pausedUntil, began, time.Now())
 	c.Out = c.Out[:0]
 	c.queued = 0
 	switch {

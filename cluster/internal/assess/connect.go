@@ -164,7 +164,7 @@ func (s *server) mergeIfForwarding() error {
 // chooseNodes picks one address per shard from a CLUSTER SLOTS reply. asked is the address of the node that replied. If
 // preferReplicas is set, it picks a replica wherever there is one, because a user who specifies a replica wants to keep
 // the load off the masters.
-func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []string) {
+func chooseNodes(slots resp.Value, asked string, preferReplicas bool) (chosen []string) {
 	askedHost, _, _ := net.SplitHostPort(asked)
 	masters := map[string]bool{}
 	for _, slotRange := range slots.List {
@@ -180,7 +180,7 @@ func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []stri
 		}
 		masters[nodes[0]] = true
 		choice := 0
-		if atReplicas && len(nodes) > 1 {
+		if preferReplicas && len(nodes) > 1 {
 			choice = max(1, slices.Index(nodes, asked))
 		}
 		chosen = append(chosen, nodes[choice])

@@ -33,7 +33,7 @@ type parts struct {
 	length int64 // length of the whole value
 
 	steps, count int64 // the number of commands, and the elements per command
-	room         int64 // ends the reading early if the elements are much longer than average
+	bytesLeft    int64 // ends the reading early if the elements are much longer than average
 
 	builder estimate.Builder
 	members map[string]bool
@@ -53,11 +53,11 @@ func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 	// Size and Memory come from MEMORY USAGE calls that sampled different numbers of elements. If they are far apart,
 	// the elements vary widely in size.
 	uneven := k.Memory > 2*k.Size || k.Size > 2*k.Memory
-	tellsLengths := k.Type == "string" || k.Type == "hash"
-	if !tellsLengths && (mean > estimate.LongestString || uneven && mean > pipelineBytes/16) {
+	canQueryLengths := k.Type == "string" || k.Type == "hash"
+	if !canQueryLengths && (mean > estimate.LongestString || uneven && mean > pipelineBytes/16) {
 		return estimate.Unread(k), nil // any command might return a huge element
 	}
-	p := &parts{conn: c, key: k, length: length.Int, room: 2 * k.ReadBytes(), members: map[string]bool{}}
+	p := &parts{conn: c, key: k, length: length.Int, bytesLeft: 2 * k.ReadBytes(), members: map[string]bool{}}
 	p.count = min(max(pipelineBytes/2/mean, 1), partElements)
 	p.steps = max(k.ReadBytes()/(max(mean, 16)*p.count), 1)
 	v, err := kind.read(p)
@@ -75,7 +75,7 @@ type stepCommand func(step int64) []string
 // collect sends one command per step, and passes each reply to take.
 func (p *parts) collect(kind rdb.Type, command stepCommand, take func([]resp.Value) error) (*estimate.Value, error) {
 	p.builder.Begin(kind)
-	for step := int64(0); step < p.steps && p.room > 0; step++ {
+	for step := int64(0); step < p.steps && p.bytesLeft > 0; step++ {
 		reply, err := p.conn.do(command(step)...)
 		if err != nil {
 			return nil, err
@@ -89,7 +89,7 @@ func (p *parts) collect(kind rdb.Type, command stepCommand, take func([]resp.Val
 
 func (p *parts) add(e rdb.Element) {
 	p.builder.Add(&e)
-	p.room -= int64(len(e.Text) + len(e.Value))
+	p.bytesLeft -= int64(len(e.Text) + len(e.Value))
 }
 
 // isNew records a member or field, and reports whether it was seen for the first time.
@@ -148,7 +148,7 @@ func (p *parts) sortedSet() (*estimate.Value, error) {
 // hash fetches only field names and value lengths. Duva does not compress a huge hash, so filler of the same length
 // takes the same memory.
 func (p *parts) hash() (*estimate.Value, error) {
-	p.count, p.steps, p.room = partElements/2, 16, math.MaxInt64
+	p.count, p.steps, p.bytesLeft = partElements/2, 16, math.MaxInt64
 	command := p.random("HRANDFIELD")
 	if p.length <= 4*partElements {
 		p.steps = 1
@@ -175,7 +175,7 @@ func (p *parts) hash() (*estimate.Value, error) {
 // stream reads the newest entries, because a stream cannot be read by rank.
 func (p *parts) stream() (*estimate.Value, error) {
 	var entries []resp.Value
-	for step, end := int64(0), "+"; step < p.steps && p.room > 0; step++ {
+	for step, end := int64(0), "+"; step < p.steps && p.bytesLeft > 0; step++ {
 		reply, err := p.conn.do("XREVRANGE", p.key.Name, end, "-", "COUNT", decimal(min(p.count, pipelineKeys)))
 		if err != nil {
 			return nil, err
@@ -185,7 +185,7 @@ func (p *parts) stream() (*estimate.Value, error) {
 				entries = append(entries, entry)
 				end = "(" + string(entry.List[0].Text)
 				for _, text := range entry.List[1].List {
-					p.room -= int64(len(text.Text))
+					p.bytesLeft -= int64(len(text.Text))
 				}
 			}
 		}

@@ -23,9 +23,9 @@ func newProgress(out io.Writer) *progress {
 }
 
 // show displays a step and its percentage. total is 0 if it is unknown.
-func (p *progress) show(step string, done, all int64) {
-	if all > 0 {
-		step = fmt.Sprintf("%s: %d%%", step, min(100*done/all, 100))
+func (p *progress) show(step string, done, total int64) {
+	if total > 0 {
+		step = fmt.Sprintf("%s: %d%%", step, min(100*done/total, 100))
 	}
 	if step != p.line {
 		fmt.Fprintf(p.out, "%-*s\r", len(p.line), step)

@@ -51,9 +51,9 @@ type knownNode struct {
 
 // claim is a process's attempt to be admitted in place of another process of the same node.
 type claim struct {
-	proc    Process
-	against Process // the process to be replaced, as far as it is known
-	since   time.Duration
+	proc        Process
+	predecessor Process // the process to be replaced, as far as it is known
+	since       time.Duration
 
 	probing  bool
 	probed   time.Duration // when the last probe finished
@@ -179,18 +179,18 @@ func (c *claim) judge(record Process, connected bool, now time.Duration) (Verdic
 		return Verdict{Pending: true}, nil
 	}
 	c.probing = true
-	return Verdict{Pending: true}, &Probe{Address: c.against.Peer, claim: c}
+	return Verdict{Pending: true}, &Probe{Address: c.predecessor.Peer, claim: c}
 }
 
 // claim returns a process's claim, creating it if necessary. A process needs a separate claim for each predecessor,
 // because the exit of one predecessor says nothing about the next.
-func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
+func (n *knownNode) claim(proc, predecessor Process, now time.Duration) *claim {
 	for _, c := range n.claims {
-		if c.proc.Salt == proc.Salt && c.against == against {
+		if c.proc.Salt == proc.Salt && c.predecessor == predecessor {
 			return c
 		}
 	}
-	c := &claim{proc: proc, against: against, since: now}
+	c := &claim{proc: proc, predecessor: predecessor, since: now}
 	n.claims = appendRecent(n.claims, c, maxClaims)
 	return c
 }

@@ -10,10 +10,10 @@ import "slices"
 // address, it also asks the members, which may be able to reach the original or may have recorded its move. An address
 // that doesn't answer is not an objection, because a node that has merely moved must be able to start.
 type CloneCheck struct {
-	self     Process
-	recorded uint64 // this node's life (incarnation number) according to its own topology
-	open     int    // the number of addresses without a final answer
-	refusal  string
+	self       Process
+	recorded   uint64 // this node's life (incarnation number) according to its own topology
+	unanswered int    // the number of addresses without a final answer
+	refusal    string
 }
 
 // NewCloneCheck starts a CloneCheck, and returns the addresses to ask. recorded and members come from the node's own
@@ -30,7 +30,7 @@ func NewCloneCheck(self Process, recorded uint64, members []Address, join []stri
 		slices.Sort(ask)
 		ask = slices.Compact(ask)
 	}
-	return &CloneCheck{self: self, recorded: recorded, open: len(ask)}, ask
+	return &CloneCheck{self: self, recorded: recorded, unanswered: len(ask)}, ask
 }
 
 // Answered records the outcome of a request to c.Target, and reports whether to ask again because that member's
@@ -47,7 +47,7 @@ func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	case c.Verdict.Pending:
 		return true
 	}
-	q.open--
+	q.unanswered--
 	return false
 }
 
@@ -60,7 +60,7 @@ func (q *CloneCheck) mayBeSuccessorOf(other Process) bool {
 
 // Verdict returns the result so far. Only proof of a clone ends the check before all answers are in.
 func (q *CloneCheck) Verdict() Verdict {
-	if q.open > 0 && !ProvesCopy(q.refusal) {
+	if q.unanswered > 0 && !ProvesCopy(q.refusal) {
 		return Verdict{Pending: true}
 	}
 	return Verdict{Refusal: q.refusal}

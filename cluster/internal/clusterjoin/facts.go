@@ -16,10 +16,10 @@ type Facts struct {
 	Members int        // the number of members in that topology
 	Listed  bool       // this node is one of those members
 
-	Led      bool // it knows the meta group's leader
-	Leads    bool // it is the meta group's leader
-	Votes    bool // it is a voter in the meta group
-	Promised bool // its meta group replica has ever held an entry
+	Led        bool // it knows the meta group's leader
+	Leads      bool // it is the meta group's leader
+	Votes      bool // it is a voter in the meta group
+	HasEntries bool // its meta group replica has ever held an entry
 
 	Created   bool // this process created its cluster
 	TakesOver bool // that cluster is loading an existing RDB file, or starting to restore a backup

@@ -36,10 +36,10 @@ type QuorumLossCheck struct {
 	last, before *Poll         // the last two polls that had a result; nil if none
 	members      memberList    // the member list of another survivor whose topology is newer than ours
 
-	led      time.Duration // when this node last knew the meta group's leader, or entered the cluster
-	held     time.Duration // when closed shards began to wait for new members; 0 if they haven't
-	answered time.Duration // when a poll last had a result, or no poll was needed
-	told     string        // the silent addresses that have been logged since then
+	led       time.Duration // when this node last knew the meta group's leader, or entered the cluster
+	waitBegan time.Duration // when closed shards began to wait for new members; 0 if they haven't
+	answered  time.Duration // when a poll last had a result, or no poll was needed
+	reported  string        // the silent addresses that have been logged since then
 }
 
 // Task is the next step of a QuorumLossCheck.
@@ -47,13 +47,13 @@ type Task uint8
 
 // The possible tasks.
 const (
-	Rest        Task = iota
-	CallSilent       // contact silent members, in case they have restarted: see Discovery.Called
-	PollAll          // ask the addresses returned by QuorumLossCheck.NewPoll
-	TellSilent       // report QuorumLossCheck.Silent to the operator
-	RenewShards      // propose QuorumLossCheck.Renewal
-	Dissolve         // drop all replicas, and set Dissolved
-	StartOver        // leave the cluster, and look for the one that replaces it
+	Rest         Task = iota
+	CallSilent        // contact silent members, in case they have restarted: see Discovery.Called
+	PollAll           // ask the addresses returned by QuorumLossCheck.NewPoll
+	ReportSilent      // report QuorumLossCheck.Silent to the operator
+	RenewShards       // propose QuorumLossCheck.Renewal
+	Dissolve          // drop all replicas, and set Dissolved
+	StartOver         // leave the cluster, and look for the one that replaces it
 )
 
 // Enter records that this node has entered a cluster.
@@ -80,7 +80,7 @@ func (s *QuorumLossCheck) Next(f Facts, unled bool) Task {
 	case s.Dissolved || !f.Led || f.Leads && unled:
 		return PollAll
 	}
-	s.last, s.before, s.held, s.answered, s.told = nil, nil, 0, f.Now, ""
+	s.last, s.before, s.waitBegan, s.answered, s.reported = nil, nil, 0, f.Now, ""
 	return CallSilent
 }
 
@@ -102,7 +102,7 @@ func (s *QuorumLossCheck) Judge(f Facts, c *Poll) Task {
 	case s.last != nil && c.began < s.last.ended:
 		return Rest
 	}
-	s.before, s.last, s.answered, s.told = s.last, c, f.Now, ""
+	s.before, s.last, s.answered, s.reported = s.last, c, f.Now, ""
 	switch {
 	case s.Dissolved && c.allDissolved():
 		return StartOver
@@ -119,24 +119,26 @@ func (s *QuorumLossCheck) Judge(f Facts, c *Poll) Task {
 func (s *QuorumLossCheck) noteSilent(silent []string, now time.Duration) Task {
 	slices.Sort(silent)
 	list := strings.Join(silent, ",")
-	if now < s.answered+silenceTime || list == s.told {
+	if now < s.answered+silenceTime || list == s.reported {
 		return Rest
 	}
-	s.told = list
-	return TellSilent
+	s.reported = list
+	return ReportSilent
 }
 
 // Silent returns the addresses that have been preventing polls from reaching a result for a while.
-func (s *QuorumLossCheck) Silent() string { return s.told }
+func (s *QuorumLossCheck) Silent() string { return s.reported }
 
 // FollowsDissolution reports whether this node starts over when it hears that another node has dissolved the cluster.
 // That applies to a node that knows no leader and cannot poll, because it was removed or has no topology.
-func (f Facts) Follows() bool { return (f.Forgotten || f.Version == 0) && !f.Led && !f.Abandoned }
+func (f Facts) FollowsDissolution() bool {
+	return (f.Forgotten || f.Version == 0) && !f.Led && !f.Abandoned
+}
 
 // NeedsNewID reports whether a node that starts over must change its ID. It may find the same cluster again, whose
 // connections to the old ID would deliver entries meant for a different replica. A node that has never held an entry
 // has made no promises, so it keeps its ID unless it was forgotten or has dissolved the cluster.
-func (s *QuorumLossCheck) NeedsNewID(f Facts) bool { return s.Dissolved || f.Forgotten || f.Promised }
+func (s *QuorumLossCheck) NeedsNewID(f Facts) bool { return s.Dissolved || f.Forgotten || f.HasEntries }
 
 // Renewal returns the next topology change for lost shards, or nil if there is none or the last poll is out of date.
 // The entry closes the lost shards, and reopens those that no member has a replica of anymore. If a lost shard is being
@@ -170,8 +172,8 @@ func (s *QuorumLossCheck) awaitsNewcomers(t *topology.Topology, now time.Duratio
 	if !s.last.findsJoining(t) || len(s.last.answers) >= t.Factor {
 		return false
 	}
-	if s.held == 0 {
-		s.held = now
+	if s.waitBegan == 0 {
+		s.waitBegan = now
 	}
-	return now < s.held+newcomersTime
+	return now < s.waitBegan+newcomersTime
 }

@@ -23,35 +23,35 @@ type ReuseGuard struct {
 	Vacated bool
 	Claimed bool // this process has received CLUSTER ADDSLOTS
 
-	listens time.Duration // when ListenTime ends
-	calls   time.Duration // when to next call the missing members
+	listenUntil time.Duration // when ListenTime ends
+	nextCall    time.Duration // when to next call the missing members
 }
 
 // Listen starts the ListenTime period.
-func (g *ReuseGuard) Listen(now time.Duration) { g.listens = now + ListenTime }
+func (g *ReuseGuard) Listen(now time.Duration) { g.listenUntil = now + ListenTime }
 
 // Listening reports whether the node is still waiting for a call from an earlier cluster. members is its cluster's
 // size.
 func (g *ReuseGuard) Listening(members int, now time.Duration) bool {
-	return now < g.listens && !g.Claimed && members < 2
+	return now < g.listenUntil && !g.Claimed && members < 2
 }
 
 // ShouldCall reports whether this node should call the addresses of missing members now. Normally the meta group's
 // leader does that. If the leader itself is missing, every node that is connected to a majority does. linked is the
 // number of connected members.
-func (g *ReuseGuard) Calls(f Facts, linked int, leaderLinked bool) bool {
+func (g *ReuseGuard) ShouldCall(f Facts, linked int, leaderLinked bool) bool {
 	standsIn := !leaderLinked && 2*(linked+1) > f.Members
-	if f.Now < g.calls || !f.Leads && !standsIn {
+	if f.Now < g.nextCall || !f.Leads && !standsIn {
 		return false
 	}
-	g.calls = f.Now + callPeriod
+	g.nextCall = f.Now + callPeriod
 	return true
 }
 
 // HandleCall handles a call from another cluster that is looking for its missing member at this address, and reports
 // whether the call has vacated this node. A node that has keys and has been running for newNodeTime carries on, because
 // it has probably just inherited the address.
-func (g *ReuseGuard) Missed(f Facts, by Process) bool {
+func (g *ReuseGuard) HandleCall(f Facts, by Process) bool {
 	fresh := f.Created && f.Members < 2 && (f.Now < newNodeTime || !f.Written)
 	if !fresh || g.Vacated || g.Claimed || by.Shards != f.Self.Shards {
 		return false

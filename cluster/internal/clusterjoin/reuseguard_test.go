@@ -9,6 +9,6 @@ import (
 
 func TestACallVacatesANodeWithKeysOnlyInItsYouth(t *testing.T) {
 	for now, want := range map[time.Duration]bool{newNodeTime - 1: true, newNodeTime: false} {
-		assert.Equal(t, want, new(ReuseGuard).Missed(Facts{Created: true, Written: true, Now: now}, Process{}), now)
+		assert.Equal(t, want, new(ReuseGuard).HandleCall(Facts{Created: true, Written: true, Now: now}, Process{}), now)
 	}
 }

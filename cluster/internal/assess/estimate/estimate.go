@@ -63,7 +63,7 @@ const (
 	partError = 0.05
 	// minHugeSample is the number of huge keys (see Survey.hugeFrom) that the sample needs before unseen keys can be
 	// assumed to resemble them.
-	likeHuge = 3
+	minHugeSample = 3
 )
 
 // Estimate measures the sample, and extrapolates it to all keys.
@@ -317,7 +317,7 @@ func (r *Result) reconcile() {
 		}
 	}
 	r.missing = s.missing(gap)
-	if hugeKeys >= likeHuge && s.refused == 0 {
+	if hugeKeys >= minHugeSample && s.refused == 0 {
 		r.guessed.add(huge, r.missing/max(hugeMemory, 1))
 	} else {
 		r.guessed = size{r.missing, r.missing}

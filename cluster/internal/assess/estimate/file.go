@@ -40,7 +40,7 @@ func (s *Survey) readFile(in io.Reader, size int64) error {
 		case rdb.KindEnd:
 			return nil
 		case rdb.KindAux:
-			f.addFact(string(e.Key), string(e.Value))
+			f.addAuxField(string(e.Key), string(e.Value))
 		case rdb.KindModule:
 			s.source.search = s.source.search || strings.HasPrefix(string(e.Key), "ft_")
 		case rdb.KindLoss:
@@ -56,7 +56,7 @@ func (s *Survey) readFile(in io.Reader, size int64) error {
 	}
 }
 
-func (f *fileSurvey) addFact(name, value string) {
+func (f *fileSurvey) addAuxField(name, value string) {
 	switch name {
 	case "used-mem":
 		f.source.used = Info{name: value}.number(name)

@@ -28,12 +28,12 @@ func (s *Survey) WantsSearch() bool {
 // missingTypes returns the types for which INFO keysizes shows more huge keys than were found.
 func (s *Survey) missingTypes() []string {
 	return slices.DeleteFunc(slices.Clone(coreTypes), func(kind string) bool {
-		return s.announced(kind, s.hugeFrom) <= s.hugeKeys[kind]
+		return s.reportedKeys(kind, s.hugeFrom) <= s.hugeKeys[kind]
 	})
 }
 
 // reportedKeys returns the number of keys of a type that have at least the given size, according to INFO keysizes.
-func (s *Survey) announced(kind string, bytes int64) (keys int64) {
+func (s *Survey) reportedKeys(kind string, bytes int64) (keys int64) {
 	for _, b := range s.source.bins {
 		if b.kind == kind && b.minBytes >= bytes {
 			keys += b.keys
@@ -46,7 +46,7 @@ func (s *Survey) announced(kind string, bytes int64) (keys int64) {
 // Otherwise it returns "", and the search relies on Unusual, because there is no time to scan for each type.
 func (s *Survey) SearchType() string {
 	missing := s.missingTypes()
-	if len(missing) == 1 && s.announced(missing[0], 0) < s.source.Keys()/20 {
+	if len(missing) == 1 && s.reportedKeys(missing[0], 0) < s.source.Keys()/20 {
 		return missing[0]
 	}
 	return ""
