@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	runCommands = 128             // maximum commands per request
+	maxCommands = 128             // maximum commands per request
 	runTime     = 5 * time.Second // timeout for all of them; a command that is still waiting is aborted
 	bodyBytes   = 1 << 20         // maximum size of a JSON request body
 	// answerBytes limits the total size of one node's replies in /api/run and /api/look, and is the default limit for a
@@ -79,7 +79,7 @@ func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
 
 // unlock allows the browser to make changes for unlockTime.
 func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient) {
-	if v.never {
+	if v.readOnly {
 		http.Error(w, "changes are disabled by the http-console setting", http.StatusForbidden)
 		return
 	}
@@ -117,8 +117,8 @@ func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	if len(in.Commands) > runCommands {
-		http.Error(w, "more than "+strconv.Itoa(runCommands)+" commands", http.StatusBadRequest)
+	if len(in.Commands) > maxCommands {
+		http.Error(w, "more than "+strconv.Itoa(maxCommands)+" commands", http.StatusBadRequest)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), runTime)
@@ -212,7 +212,7 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refusal string) {
 	switch change := v.node.Changes(args); {
 	case change == "":
-	case v.left == 0:
+	case v.unlockedSeconds == 0:
 		return "LOCKED the console is read-only until changes are allowed"
 	case destructive[change] && !v.confirmed:
 		return "CONFIRM this command needs the name of the server, as in the address of the console"

@@ -121,7 +121,7 @@ func TestOperatorsRunCommands(t *testing.T) {
 	for body, want := range map[string]string{
 		`{`:                          "not valid",
 		`{"db": 99, "commands": []}`: "cannot select the database: ERR DB index is out of range",
-		`{"commands": [` + strings.Repeat(`["PING"],`, runCommands) + `["PING"]]}`: "more than 128 commands",
+		`{"commands": [` + strings.Repeat(`["PING"],`, maxCommands) + `["PING"]]}`: "more than 128 commands",
 		`{"commands": [["` + strings.Repeat("x", bodyBytes) + `"]]}`:               "too large",
 	} {
 		status, answer := b.post("/api/run", body)

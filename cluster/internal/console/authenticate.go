@@ -38,11 +38,11 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 		defer v.close()
 		switch {
 		case h.node.Config().HTTPConsole == config.ConsoleReadOnly:
-			v.never = true
+			v.readOnly = true
 		case basic: // tools such as curl need no unlocking or confirmation
-			v.left, v.confirmed = int64(unlockTime/time.Second), true
+			v.unlockedSeconds, v.confirmed = int64(unlockTime/time.Second), true
 		default:
-			v.left = max(0, p.WritesUntil-time.Now().Unix())
+			v.unlockedSeconds = max(0, p.WritesUntil-time.Now().Unix())
 		}
 		serve(w, r, v)
 	}
@@ -133,7 +133,7 @@ const (
 type failures struct {
 	mu     sync.Mutex
 	second int64 // Unix time
-	of     map[string]int
+	byHost map[string]int
 }
 
 // allow reports whether a password from an address may be tried.
@@ -154,8 +154,8 @@ func (f *failures) add(remote string, second int64) {
 
 // current returns the counts for the given second. The caller holds f.mu.
 func (f *failures) current(second int64) map[string]int {
-	if second != f.second || f.of == nil {
-		f.second, f.of = second, map[string]int{}
+	if second != f.second || f.byHost == nil {
+		f.second, f.byHost = second, map[string]int{}
 	}
-	return f.of
+	return f.byHost
 }

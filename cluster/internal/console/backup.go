@@ -20,7 +20,7 @@ const StallTime = time.Minute
 // backup serves GET /api/backup. If anything fails after the response has started, the connection is aborted. The file
 // then has no end marker or checksum, so no server will load it.
 func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
-	if reason := v.mayReachAll(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
+	if reason := v.checkAllKeys(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
 		refuse(w, reason)
 		return
 	}
@@ -52,7 +52,7 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 // checkAllKeys checks that the user may run LASTSAVE, a harmless admin command, and may run the named command on all
 // keys. It returns the reason if not, and otherwise "". It tries LASTSAVE and, if args are given, the named command.
 // Any error from these is returned as the reason, unless it comes from an origin (a backing database).
-func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
+func (v *localClient) checkAllKeys(ctx context.Context, name string, args ...string) string {
 	needs := "this requires permission to run LASTSAVE, and " + name + " for all keys"
 	commands := [][]string{{"LASTSAVE"}}
 	if len(args) > 0 {
@@ -74,8 +74,8 @@ func (v *localClient) mayReachAll(ctx context.Context, name string, args ...stri
 // restore serves PUT /api/restore. The body is a backup or any other RDB file. Its keys must not exist yet, unless the
 // query is "replace" or "skip".
 func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
-	reason := v.mayReachAll(r.Context(), "RESTORE")
-	if v.left == 0 {
+	reason := v.checkAllKeys(r.Context(), "RESTORE")
+	if v.unlockedSeconds == 0 {
 		reason = "a restore requires authentication: send a user name and password, as in curl -u default:s3cret. If " +
 			"the server has no password, any password works"
 	}

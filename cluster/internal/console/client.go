@@ -23,11 +23,11 @@ type localClient struct {
 	out    resp.Reply
 	lost   error // if non-nil, why no more commands can run
 
-	remote string   // the user's address
-	user   string   // the user name that the request provided, or ""
-	hello  []string // the command that authenticated the user
-	left   int64    // seconds for which the user may still make changes; see node.Node.Changes
-	never  bool     // the http-console setting forbids changes
+	remote          string   // the user's address
+	user            string   // the user name that the request provided, or ""
+	hello           []string // the command that authenticated the user
+	unlockedSeconds int64    // seconds for which the user may still make changes; see node.Node.Changes
+	readOnly        bool     // the http-console setting forbids changes
 
 	confirmed bool // the request may include destructive commands
 }
@@ -57,11 +57,11 @@ func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Clien
 // describe sets the headers of a JSON response. They tell the console the user, whether changes are allowed, and the
 // server's version.
 func (h *Handler) describe(header http.Header, v *localClient) {
-	state := strconv.FormatInt(v.left, 10)
+	state := strconv.FormatInt(v.unlockedSeconds, 10)
 	switch {
-	case v.never:
+	case v.readOnly:
 		state = "never"
-	case v.left == 0:
+	case v.unlockedSeconds == 0:
 		state = "locked"
 	}
 	header.Set("Duva-Changes", state)

@@ -40,7 +40,7 @@ func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	if len(in.Commands) == 0 || len(in.Expect)+len(in.Commands) > runCommands {
+	if len(in.Commands) == 0 || len(in.Expect)+len(in.Commands) > maxCommands {
 		http.Error(w, "an edit needs 1 to 128 commands, with those that it expects", http.StatusBadRequest)
 		return
 	}

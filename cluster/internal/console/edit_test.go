@@ -74,7 +74,7 @@ func TestAnEditNoticesWritesBetweenItsCheckAndItsChange(t *testing.T) {
 	} {
 		n.ask("HSET", "h", "f", "old")
 		v := newLocalClient(n.node, "127.0.0.1:5000", "", (*node.Client).Forward)
-		v.left = 1
+		v.unlockedSeconds = 1
 		outcome := e.apply(func(command ...argument) any {
 			if string(command[0]) == "MULTI" && tt.times > 0 {
 				tt.times--

@@ -28,12 +28,12 @@ func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient)
 	if err == nil {
 		err = json.Unmarshal(question, &in)
 	}
-	if err != nil || len(in.Commands) > runCommands || len(in.Nodes) > raft.MaxMembers {
+	if err != nil || len(in.Commands) > maxCommands || len(in.Nodes) > raft.MaxMembers {
 		http.Error(w, "the request is not valid", http.StatusBadRequest)
 		return
 	}
 	h.describe(w.Header(), v)
-	v.left = 0
+	v.unlockedSeconds = 0
 	_, _ = w.Write(h.answers.get(strings.Join(v.hello, "\x00")+"\x00"+string(question), func() []byte {
 		ctx, cancel := context.WithTimeout(h.backend.Running(), runTime) // not r.Context: others share the response
 		defer cancel()

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	dumpBytes   = 32 << 20 // size limit for a key that is copied to another slot
-	deletedKeys = 1000     // maximum keys per delete request
+	dumpBytes        = 32 << 20 // size limit for a key that is copied to another slot
+	maxKeysPerDelete = 1000     // maximum keys per delete request
 )
 
 const (
@@ -158,8 +158,8 @@ func (h *Handler) deleteKeys(w http.ResponseWriter, r *http.Request, v *localCli
 	if !readJSON(w, r, &in) {
 		return
 	}
-	if len(in.Keys) == 0 || len(in.Keys) > deletedKeys {
-		http.Error(w, "a deletion needs 1 to "+strconv.Itoa(deletedKeys)+" keys", http.StatusBadRequest)
+	if len(in.Keys) == 0 || len(in.Keys) > maxKeysPerDelete {
+		http.Error(w, "a deletion needs 1 to "+strconv.Itoa(maxKeysPerDelete)+" keys", http.StatusBadRequest)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), runTime)

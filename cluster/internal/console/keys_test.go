@@ -87,7 +87,7 @@ func TestARenameAcrossSlotsLosesNoWrite(t *testing.T) {
 		n.ask("SET", "a", "old", "PXAT", "4000000000000")
 		n.as("app", "~* +@all "+tt.rules)
 		v := newLocalClient(n.node, "127.0.0.1:5000", "", (*node.Client).Forward)
-		v.left = 1
+		v.unlockedSeconds = 1
 		require.NoError(t, succeed(t.Context(), v, "AUTH", "app", "secret"))
 		k := keyCopy{Key: argument("a"), To: argument("b"), Rename: true}
 		fault := k.apply(func(command ...argument) any {

@@ -81,9 +81,9 @@ func TestOnlyAWrongPasswordOfAScraperCountsAsAFailedLogin(t *testing.T) {
 	n := startNode(t, "--requirepass", "p")
 	n.scrape("127.0.0.1", "localhost")
 	n.scrape("127.0.0.1", "default:p@localhost")
-	assert.Empty(t, n.handler.failures.of)
+	assert.Empty(t, n.handler.failures.byHost)
 	n.scrape("127.0.0.1", "prometheus:wrong@localhost")
-	assert.Equal(t, map[string]int{"127.0.0.1": 1}, n.handler.failures.of)
+	assert.Equal(t, map[string]int{"127.0.0.1": 1}, n.handler.failures.byHost)
 	assert.Contains(t, n.ask("ACL", "LOG"), "prometheus")
 }
 

@@ -64,7 +64,7 @@ type receiver struct {
 	holds    uint64        // the last message sent with the holding flag on the current connection
 	greeted  bool          // the peer has sent a receipt on the current connection
 	late     bool          // see WaitTimeout
-	repeated time.Duration // when messages were last resent; receipts for earlier probes are stale
+	resentAt time.Duration // when messages were last resent; receipts for earlier probes are stale
 	answered time.Duration // the send time of the last probe that the peer has answered
 	last     uint64        // the number of the peer's own last message at that answer
 	trip     roundTrip
@@ -247,8 +247,8 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 	}
 	r.trip.note(f.time, now)
 	r.late = r.late && r.number < h.last && now-f.time > WaitTimeout/2
-	if f.flags&lacking != 0 && f.time > r.repeated {
-		r.repeated = now
+	if f.flags&lacking != 0 && f.time > r.resentAt {
+		r.resentAt = now
 		if r.number < h.forgotten() { // more were forgotten since the probe, as is usual under load
 			h.probe(r, now)
 		}

@@ -68,7 +68,7 @@ type other struct {
 	queues  map[Queue][]Ticket // in ascending order; nil while the node's tickets are unknown or distrusted
 	number  uint64             // sequence number of its last frame
 	heard   time.Duration
-	askFrom time.Duration // the earliest time at which we may request all of its tickets again
+	nextAsk time.Duration // the earliest time at which we may request all of its tickets again
 }
 
 // NewBoard returns an empty Board. Its frame numbers start at a random value, which distinguishes them from those of
@@ -164,8 +164,8 @@ func (b *Board) HandleFrame(from NodeID, frame []byte, now time.Duration) {
 		o.queues = nil
 	}
 	o.number, o.heard = number, now
-	if o.queues == nil && now >= o.askFrom {
-		o.askFrom = now + askAgainTime
+	if o.queues == nil && now >= o.nextAsk {
+		o.nextAsk = now + askAgainTime
 		b.links.Send(from, newFrame(missedFrame, 0, nil))
 	}
 	for ; o.queues != nil && len(body) >= placeBytes; body = body[placeBytes:] {
@@ -215,7 +215,7 @@ func (b *Board) Ahead(q Queue, t Ticket) (clients int, oldest Ticket) {
 func (b *Board) Distrust(q Queue, oldest Ticket, now time.Duration) {
 	for _, o := range b.others {
 		if slices.Contains(o.queues[q], oldest) {
-			o.queues, o.askFrom = nil, now+distrustTime
+			o.queues, o.nextAsk = nil, now+distrustTime
 		}
 	}
 }
