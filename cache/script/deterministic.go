@@ -29,7 +29,7 @@ var deterministicCommands = map[string]deterministicCommand{
 	"sscan":                 paged((*Engine).runOnKeys),
 	"cluster|getkeysinslot": keysInSlot,
 	"memory|usage":          deterministicUsage,
-	"object|encoding":       portrayed(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
+	"object|encoding":       fromPortrait(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
 	"object|refcount":       constant(1),
 	"object|idletime":       unknownUsage,
 	"object|freq":           unknownUsage,
@@ -42,10 +42,10 @@ const pagedLevel = 5
 
 // paged returns a command that relies on package cache to be deterministic. Below pagedLevel, it calls the given
 // command instead.
-func paged(earlier deterministicCommand) deterministicCommand {
+func paged(fallback deterministicCommand) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		if c.Below(pagedLevel) {
-			earlier(e, c)
+			fallback(e, c)
 			return
 		}
 		c.Level = max(c.Level, pagedLevel) // the cache recognizes a logged call by its nonzero level
@@ -59,8 +59,8 @@ const errNondeterministic = "The reply of this command differs between replicas 
 // listWork is the work charged to decode and sort one element of a reply.
 const listWork cache.Work = 400
 
-// everything is a COUNT so large that a scan finishes in one call.
-var everything = []byte(strconv.Itoa(math.MaxInt64))
+// unlimitedCount is a COUNT so large that a scan finishes in one call.
+var unlimitedCount = []byte(strconv.Itoa(math.MaxInt64))
 
 // decoded runs a call, and decodes and consumes its reply. If the call fails, ok is false and the error stays in
 // e.reply.
@@ -94,7 +94,7 @@ func sortedKeys(e *Engine, c *cache.Call) {
 func keysInSlot(e *Engine, c *cache.Call) {
 	count, valid := cache.ParseInt(c.Args[3])
 	if valid && count >= 0 { // let the command reject an invalid count
-		c.Args = append(c.Args[:3:3], everything)
+		c.Args = append(c.Args[:3:3], unlimitedCount)
 	}
 	if names, ok := e.sortedNames(c); ok {
 		names.List = names.List[:min(count, int64(len(names.List)))]
@@ -162,7 +162,7 @@ func deterministicScan(e *Engine, c *cache.Call) {
 	options := c.Args[2:]
 	if name := strconv.Itoa(c.DB) + string(resp.AppendCommand(nil, options...)); cursor == 0 || name != e.scan.options {
 		if len(options)%2 == 0 { // let the command reject an option without a value
-			c.Args = slices.Concat(c.Args[:1], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), everything})
+			c.Args = slices.Concat(c.Args[:1], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), unlimitedCount})
 		}
 		all, ok := e.decoded(c)
 		if !ok {
@@ -218,7 +218,7 @@ func (e *Engine) scanAll(c *cache.Call) {
 			options, width, at = slices.Delete(options, at, at+1), 1, at-2
 		}
 	}
-	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), everything})
+	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), unlimitedCount})
 	reply, ok := e.decoded(c)
 	if !ok {
 		return
@@ -238,9 +238,9 @@ func (e *Engine) scanAll(c *cache.Call) {
 	e.reply.Value(reply)
 }
 
-// portrayed returns a command that builds its reply from the key's cache.Portrait, a description that is the same on
+// fromPortrait returns a command that builds its reply from the key's cache.Portrait, a description that is the same on
 // all replicas. The normal command runs first, to check the arguments and to handle a missing key.
-func portrayed(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
+func fromPortrait(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		e.runOnKeys(c)
 		if e.reply.Failed(c.From, c.To) {
@@ -259,7 +259,7 @@ func portrayed(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
 func deterministicUsage(e *Engine, c *cache.Call) {
 	row := *c.Cmd
 	row.Run, c.Cmd = cache.CheckMemoryUsage, &row
-	portrayed(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
+	fromPortrait(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
 }
 
 // sampledLevel is the first feature level at which MEMORY USAGE and OBJECT ENCODING in a logged script read only a

@@ -57,7 +57,7 @@ func (f *facts) addName(form []lua.Piece, site lua.Site) {
 	switch first := form[0]; {
 	case len(form) == 1 && first.From == lua.FromText:
 		count, more := site.Count()
-		f.behaviors |= behaviorsOf(f.store.Table.Lookup([]byte(first.Text)), more || count > plainSet)
+		f.behaviors |= behaviorsOf(f.store.Table.Lookup([]byte(first.Text)), more || count > plainSetWords)
 	case len(form) > 1 || first.Index == 0 || first.Decoded:
 		f.behaviors = allBehaviors
 	default:
@@ -73,8 +73,8 @@ func (f *facts) may(h behaviors, args [][]byte) bool {
 	})
 }
 
-// plainSet is the number of words in a SET without options.
-const plainSet = 3
+// plainSetWords is the number of words in a SET without options.
+const plainSetWords = 3
 
 // behaviorsOf returns the behaviors of cmd, which may be nil. For SET, options says whether the call may have options.
 func behaviorsOf(cmd *cache.Command, options bool) (h behaviors) {
@@ -120,7 +120,7 @@ func UsesTime(row *cache.Command, args [][]byte) bool {
 	if s, _ := Of(row); s != nil {
 		return s.facts.may(usesTime, args)
 	}
-	return behaviorsOf(row, len(args) > plainSet)&usesTime != 0
+	return behaviorsOf(row, len(args) > plainSetWords)&usesTime != 0
 }
 
 // MayPublish reports whether row runs a script that may publish a message.

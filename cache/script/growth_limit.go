@@ -19,14 +19,15 @@ type growth struct {
 	reported int64 // the last value passed to Store.Grown
 
 	// Cached results of Store.Bound and Store.Spare, when they were fetched, and how much work scripts have done since.
-	asked   cache.Mebibytes
-	spare   cache.Mebibytes
-	askedAt cache.Millis
-	since   int64
+	cachedBound cache.Mebibytes
+	cachedSpare cache.Mebibytes
+	cachedAt    cache.Millis
+	workSince   int64
 }
 
-// askWork is how much work unlogged scripts may do before Store.Bound is called again within the same millisecond.
-const askWork = 100_000
+// boundRefreshWork is how much work unlogged scripts may do before Store.Bound is called again within the same
+// millisecond.
+const boundRefreshWork = 100_000
 
 func (g *growth) start(e *Engine) {
 	g.Spend, g.Held = e.spender, e.state.Held
@@ -40,13 +41,13 @@ func (e *Engine) beginGrowth() {
 	switch {
 	case e.logged || e.call.Level != 0 || e.store.Bound == nil:
 		g.bound, g.Spare = e.call.Bound, e.call.Spare
-	case g.askedAt == e.call.Now && g.since < askWork:
-		g.bound, g.Spare = g.asked, g.spare
+	case g.cachedAt == e.call.Now && g.workSince < boundRefreshWork:
+		g.bound, g.Spare = g.cachedBound, g.cachedSpare
 	default:
 		if g.bound, g.Spare = e.store.Bound(e.space), 0; e.store.Spare != nil {
 			g.Spare = e.store.Spare(e.space)
 		}
-		g.asked, g.spare, g.askedAt, g.since = g.bound, g.Spare, e.call.Now, 0
+		g.cachedBound, g.cachedSpare, g.cachedAt, g.workSince = g.bound, g.Spare, e.call.Now, 0
 	}
 	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
@@ -89,7 +90,7 @@ func (e *Engine) endGrowth() (result int64) {
 		result = 2 * limits.Bytes
 	}
 	if !e.logged {
-		g.since += g.Spent()
+		g.workSince += g.Spent()
 	}
 	g.End(e.space)
 	g.fault, g.peakRoom = nil, 0

@@ -57,12 +57,12 @@ func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
 	}
 }
 
-const errAlone = "ERR This instance has cluster support disabled"
+const errClusterDisabled = "ERR This instance has cluster support disabled"
 
 // keySlot implements CLUSTER KEYSLOT key.
 func keySlot(e *Engine, args [][]byte, out *resp.Reply) {
 	if !e.bounded {
-		out.Error(errAlone)
+		out.Error(errClusterDisabled)
 		return
 	}
 	e.spend(2 * len(args[2]))

@@ -48,9 +48,9 @@ func (q keyQuery) digest() string {
 }
 
 // anchoredBy reports whether the running script's anchor has the given prefix, and prefixes are in effect.
-func (e *Engine) anchoredBy(word string) bool {
+func (e *Engine) anchoredBy(prefix string) bool {
 	return e.conditions.anchored && e.bounded && !e.call.Below(singleSweepLevel) &&
-		bytes.HasPrefix(e.call.Keys[0].Bytes, []byte(word))
+		bytes.HasPrefix(e.call.Keys[0].Bytes, []byte(prefix))
 }
 
 // beginRequest applies the rules for the anchor's prefix before an anchored script runs.

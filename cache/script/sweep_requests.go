@@ -208,7 +208,7 @@ func (s *SingleSweep) requestKeys(t *trial) {
 		k.wanted = max(k.wanted, d)
 	}
 	maxDetail := noDetail
-	for _, k := range t.order {
+	for _, k := range t.usedKeys {
 		needs := t.useOf(k).needs
 		want(k, needs)
 		if k.exists && k.known < needs && (needs <= s.asked || needs == wholeContent) {
@@ -370,10 +370,10 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 		s.Outcome.Wrote = s.Outcome.Wrote || r.kind == writeKeys && mayHaveRun(reply.Err())
 		return false
 	case r.kind == writeKeys:
-		s.addLetters(r, reply)
+		s.addWriteStatuses(r, reply)
 	case len(reply.List) != 2 || reply.List[0].Kind != resp.KindInt || reply.List[1].Err() != "":
 		s.exceeded = true // the request has run out of steps or memory
-		s.unlisted = s.unlisted || r.kind == listKeys
+		s.listFailed = s.listFailed || r.kind == listKeys
 	case r.kind == listKeys && s.purge && reply.List[1].List[0].Int == 0: // the keys exceed maxPurgeRoom
 		s.end(inEachShard, nil)
 		return false
@@ -471,9 +471,9 @@ func (s *SingleSweep) addRows(r request, rows []resp.Value) {
 	}
 }
 
-// addLetters records the result of writeScript. The first key is in the anchor's slot and cannot have moved, so every
-// request makes progress.
-func (s *SingleSweep) addLetters(r request, reply resp.Value) {
+// addWriteStatuses records the result of writeScript. The first key is in the anchor's slot and cannot have moved, so
+// every request makes progress.
+func (s *SingleSweep) addWriteStatuses(r request, reply resp.Value) {
 	if len(reply.List) > 0 { // a write has failed
 		s.Outcome.Fault = reply.List[0].Err()
 		s.Outcome.Wrote = true

@@ -105,9 +105,9 @@ type SingleSweep struct {
 	trials      int
 	steps       int64 // total for all trials
 	onePage     bool  // SCAN ignores its COUNT
-	pagesByCall bool  // without onePage, the script would return a cursor to its client
+	clientPages bool  // without onePage, the script would return a cursor to its client
 	exceeded    bool  // the sweep has reached a limit
-	unlisted    bool  // a request to list keys ran out of steps or memory
+	listFailed  bool  // a request to list keys ran out of steps or memory
 
 	requests []request // still awaiting a reply
 	strategy strategy  // once decided, the remaining requests finish the sweep
@@ -171,7 +171,7 @@ func (s *SingleSweep) explore() {
 	}
 	// A real run may still write if the trial was cut short, or didn't see the real server state or all of the keys.
 	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || t.asksServer || s.exceeded && t.cursor == 0)
-	onlyScans := len(t.order) == 0 && !t.incomplete() && !mayWriteLater
+	onlyScans := len(t.usedKeys) == 0 && !t.incomplete() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
 	case s.call.SeesAll && onlyScans && (s.keys.count > 0 || t.needsSlot || t.needsAll || t.asksServer):
@@ -185,7 +185,7 @@ func (s *SingleSweep) explore() {
 	case t.shortened, t.returnsCursor():
 		// The script relies on a large COUNT, or on resuming in a later call, which a trial's cursor doesn't allow.
 		// COUNT is only a hint, so return all keys at once.
-		s.pagesByCall = t.returnsCursor()
+		s.clientPages = t.returnsCursor()
 		s.onePage = true
 	default:
 		s.choose(t)
@@ -214,7 +214,7 @@ func (s *SingleSweep) shortenLists() (shortened bool) {
 // commonSlot reports whether all listed keys and all keys used by t are in a single slot, and returns that slot.
 func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
 	found := false
-	for k := range s.withListed(t.order) {
+	for k := range s.withListed(t.usedKeys) {
 		if found && int(k.slot) != slot {
 			return slot, false
 		}
@@ -247,7 +247,7 @@ func (s *SingleSweep) finish() {
 	t := s.chosen
 	s.chosen = nil
 	if s.vanished && s.Outcome.Fault == "" {
-		s.replace(t)
+		s.redoWithoutVanished(t)
 		return
 	}
 	s.Outcome.Reply = t.reply
@@ -265,10 +265,10 @@ func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
 	return s.try(view{})
 }
 
-// replace repeats the trial whose writes were applied, this time without the vanished keys, and requests any additional
-// writes. The sweep fails if the new trial is unusable, omits a write that was already applied, or needs more writes
-// when the trial limits are used up.
-func (s *SingleSweep) replace(done *trial) {
+// redoWithoutVanished repeats the trial whose writes were applied, this time without the vanished keys, and requests
+// any additional writes. The sweep fails if the new trial is unusable, omits a write that was already applied, or needs
+// more writes when the trial limits are used up.
+func (s *SingleSweep) redoWithoutVanished(done *trial) {
 	s.vanished = false
 	t := s.tryWithout(func(k *sweptKey) bool { return k.vanished })
 	valid := !t.incomplete() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()

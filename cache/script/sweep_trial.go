@@ -71,12 +71,12 @@ type trial struct {
 	command []byte      // buffer for the current command in RESP
 	options []byte      // options of the last valid SCAN, in RESP
 
-	order []*sweptKey // the keys that the script has used, in order of first use
-	uses  []keyUse    // by sweptKey.number
-	last  *keyWrite   // the latest write, or nil
-	reply resp.Value
-	logs  []logLine
-	noted int64 // bytes retained for writes, logs and names; limited to SingleSweep.room
+	usedKeys  []*sweptKey // the keys that the script has used, in order of first use
+	uses      []keyUse    // by sweptKey.number
+	lastWrite *keyWrite   // the latest write, or nil
+	reply     resp.Value
+	logs      []logLine
+	retained  int64 // bytes retained for writes, logs and names; limited to SingleSweep.room
 
 	missing      []keyQuery // scans whose lists weren't available, and that returned no keys
 	guessed      bool       // a key's detail was missing, and the trial continued only to find more such keys
@@ -146,7 +146,7 @@ func (t *trial) end(err error) {
 	}
 }
 
-var errTried = errors.New("the trial has ended")
+var errTrialEnded = errors.New("the trial has ended")
 
 // The first trial blocks the other clients on its thread, and no trial can be killed. So the step limit is low for the
 // first trial, which has no keys yet, and grows with the size of the keys. The normal script budget applies as well.
@@ -161,22 +161,22 @@ func (t *trial) checkSteps() error {
 		return nil
 	}
 	t.exhausted = true
-	return errTried
+	return errTrialEnded
 }
 
 // stop aborts the script with a panic that redis.pcall cannot catch.
 func (t *trial) stop() {
 	e := t.sweep.engine
-	e.growth.fault = errTried
+	e.growth.fault = errTrialEnded
 	e.state.Check()
 }
 
-// note accounts for memory that the trial retains. It aborts the trial if that memory exceeds the sweep's limit, or if
+// retain accounts for memory that the trial keeps. It aborts the trial if that memory exceeds the sweep's limit, or if
 // the keys that the trial has added to the sweep do. Keys from before the trial don't count, because the lists alone
 // may use up the limit.
-func (t *trial) note(bytes int) {
-	t.noted += int64(bytes)
-	if s := t.sweep; t.noted > s.room || s.held-t.heldBefore > s.room {
+func (t *trial) retain(bytes int) {
+	t.retained += int64(bytes)
+	if s := t.sweep; t.retained > s.room || s.held-t.heldBefore > s.room {
 		t.exhausted = true
 		t.stop()
 	}
@@ -185,7 +185,7 @@ func (t *trial) note(bytes int) {
 func (t *trial) log(level int, text string) {
 	const overhead = 32
 	t.logs = append(t.logs, logLine{level, text})
-	t.note(overhead + len(text))
+	t.retain(overhead + len(text))
 }
 
 // incomplete reports whether the trial had to guess a reply, which makes its result invalid.
@@ -193,7 +193,7 @@ func (t *trial) incomplete() bool { return t.guessed || len(t.missing) > 0 }
 
 // written returns the keys that have writes.
 func (t *trial) written() []*sweptKey {
-	return slices.DeleteFunc(slices.Clone(t.order), func(k *sweptKey) bool { return t.useOf(k).writes == nil })
+	return slices.DeleteFunc(slices.Clone(t.usedKeys), func(k *sweptKey) bool { return t.useOf(k).writes == nil })
 }
 
 // useOf returns the keyUse for any key of the sweep. The pointer is valid until the next call.
@@ -314,11 +314,11 @@ func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
 	t.command = resp.AppendCommand(t.command[:0], rest...)
 	for _, k := range t.present {
 		use := t.useOf(k)
-		if w := t.last; w == nil || w.earlier != use.writes || w.cmd != cmd || w.rest != string(t.command) {
-			t.last = &keyWrite{cmd: cmd, rest: string(t.command), earlier: use.writes}
+		if w := t.lastWrite; w == nil || w.earlier != use.writes || w.cmd != cmd || w.rest != string(t.command) {
+			t.lastWrite = &keyWrite{cmd: cmd, rest: string(t.command), earlier: use.writes}
 		}
-		use.writes = t.last
-		t.note(t.last.size())
+		use.writes = t.lastWrite
+		t.retain(t.lastWrite.size())
 	}
 }
 
@@ -326,8 +326,8 @@ func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
 func (t *trial) use(k *sweptKey, needed detail) {
 	use := t.useOf(k)
 	if use.needs == noDetail {
-		t.order = append(t.order, k)
-		t.note(len(k.name))
+		t.usedKeys = append(t.usedKeys, k)
+		t.retain(len(k.name))
 	}
 	use.needs = max(use.needs, needed)
 	t.guessed = t.guessed || k.known < needed
@@ -443,7 +443,7 @@ func (t *trial) list(q keyQuery) []*sweptKey {
 	switch l := t.sweep.call.Layout; {
 	case !known:
 		t.missing = append(t.missing, q)
-		t.note(sweptKeyBytes + len(q.pattern))
+		t.retain(sweptKeyBytes + len(q.pattern))
 	case t.has != nil:
 		keys = slices.DeleteFunc(slices.Clone(keys), func(k *sweptKey) bool { return !t.has(k) })
 	case t.byShard:
@@ -452,7 +452,7 @@ func (t *trial) list(q keyQuery) []*sweptKey {
 		})
 	}
 	t.lists[q] = keys
-	t.order = slices.Grow(t.order, len(keys))
+	t.usedKeys = slices.Grow(t.usedKeys, len(keys))
 	return keys
 }
 

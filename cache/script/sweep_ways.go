@@ -43,11 +43,11 @@ func (s *SingleSweep) end(w strategy, t *trial) {
 func (s *SingleSweep) choose(t *trial) {
 	_, single := s.commonSlot(t)
 	// A real SCAN would obey its COUNT, and the client could not resume from the cursor that it returns.
-	single = single && !s.pagesByCall
+	single = single && !s.clientPages
 	switch {
-	case t.needsAll, t.needsSlot && s.pagesByCall:
+	case t.needsAll, t.needsSlot && s.clientPages:
 		s.refuse(errSweepAllKeys)
-	case single && (t.needsSlot || t.asksServer || len(t.order) > 0):
+	case single && (t.needsSlot || t.asksServer || len(t.usedKeys) > 0):
 		s.end(inOneSlot, t)
 	case t.asksUsage:
 		s.refuse(errSweepUse)
@@ -55,7 +55,7 @@ func (s *SingleSweep) choose(t *trial) {
 		s.refuse(errSweepSlots)
 	case t.asksServer: // only a real run gets the true replies
 		s.end(inEachTriedShard, t)
-	case (t.inspectsKeys && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
+	case (t.inspectsKeys && t.lastWrite != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
 		// Each shard then reads and writes atomically. Sent writes apply only if the key hasn't changed since it was
 		// read, so they could keep failing on a busy key such as a counter.
 		s.end(inEachTriedShard, t)
@@ -72,7 +72,7 @@ func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 	switch {
 	case t.needsAll:
 		s.refuse(errSweepAllKeys)
-	case single && len(t.missing) == 0 && !s.unlisted:
+	case single && len(t.missing) == 0 && !s.listFailed:
 		s.end(inOneSlot, t)
 	case t.needsSlot, s.call.Plan.Sweep == nil, s.failsInParts(t):
 		s.refuse(errSweepLarge)
