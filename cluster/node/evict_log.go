@@ -106,7 +106,7 @@ func (l *shardLog) Prepare() {
 	for _, g := range s.grants {
 		minFree = min(minFree, g.Report.Free)
 	}
-	s.Ease(minFree)
+	s.NoteFreeMemory(minFree)
 	// Nothing is evicted while memory is being freed, so the nodes' reserves may take seconds to recover.
 	if a.node.memory.freeing() {
 		room = room.WithReserves(s.grants, s.Ledger.Grown(), a.node.slackOfLog(room.Limit))
@@ -215,12 +215,12 @@ func (a *shardActor) readReports() {
 			// Entries that this replica has not applied yet may already have made room for a large write.
 			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
 			if row.Leads && !own && !s.Leads() && !early {
-				s.cold, s.Target, s.Asked = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
+				s.cold, s.Target, s.TargetArgBytes = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
 			}
 		}
 		a.awaitsPolicy(s) // start its timeout even if there are no writes
 		if !led {
-			s.cold, s.Target, s.Asked = 0, s.Ledger.Grown(), 0
+			s.cold, s.Target, s.TargetArgBytes = 0, s.Ledger.Grown(), 0
 		}
 	}
 }
@@ -295,7 +295,7 @@ func (j *journal) Prepare() {
 		room.Reach = limit
 	}
 	if n.memory.evictable() {
-		j.Ease(free) // a large write may need more than compression can free in a few seconds
+		j.NoteFreeMemory(free) // a large write may need more than compression can free in a few seconds
 	}
 	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
 		if n.pauses.still() || n.askCrowded() {

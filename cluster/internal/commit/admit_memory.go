@@ -32,7 +32,7 @@ type allowance struct {
 	unknown bool     // the entry contains a write whose growth is unknown
 
 	// learned records, per command definition, how many bytes recent calls with unknown growth really added. Each
-	// script has its own definitions. The map is cleared when it reaches learnedRows entries.
+	// script has its own definitions. The map is cleared when it reaches maxLearned entries.
 	learned map[*cache.Command]int64
 }
 
@@ -40,21 +40,21 @@ type allowance struct {
 const SmallWrite = 64 << 10
 
 const (
-	learnedRows = 256
-	maxCopied   = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
+	maxLearned = 256
+	maxCopied  = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
 	// Writes get an OOM error after this long without progress, for example because other shards have no leader.
 	maxStuck = 5 * time.Second
-	// freedAtOnce limits the calls to cache.Space.Free after an entry. That many calls take about 6 ms, and free 32 MB
+	// maxFreeCalls limits the calls to cache.Space.Free after an entry. That many calls take about 6 ms, and free 32 MB
 	// of deleted containers.
-	freedAtOnce = 64
+	maxFreeCalls = 64
 )
 
 // Memory tracks how a log affects the memory usage of its replicas.
 type Memory struct {
-	Ledger   quota.Ledger
-	Target   int64 // the expected Ledger.Grown after the entries in flight and the next one
-	Asked    int64 // the size of the arguments in those entries
-	Evicting bool  // an eviction request is in flight; the owner clears this when it completes the request
+	Ledger         quota.Ledger
+	Target         int64 // the expected Ledger.Grown after the entries in flight and the next one
+	TargetArgBytes int64 // the size of the arguments in those entries
+	Evicting       bool  // an eviction request is in flight; the owner clears this when it completes the request
 
 	opened   balance       // totals for the entry being applied, if this Pipeline proposed it
 	growing  int64         // bytes that the entry being applied has added so far
@@ -62,9 +62,9 @@ type Memory struct {
 	peakFree int64         // the peak free memory on the fullest node since then
 }
 
-// Wants returns how many more bytes the log needs to reach Target. The result is capped at Asked. Otherwise later
-// deletions would inflate it, and other keys would be evicted to make room that no write needs.
-func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m.Asked) }
+// Wants returns how many more bytes the log needs to reach Target. The result is capped at TargetArgBytes. Otherwise
+// later deletions would inflate it, and other keys would be evicted to make room that no write needs.
+func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m.TargetArgBytes) }
 
 // Allow decides how much memory the next entry may use, and queues any evictions that it needs ahead of the writes.
 // free is the memory left on this node. evict returns a request that frees the given bytes for the given number of
@@ -107,7 +107,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	// Estimates may overshoot the credit by room.Slack, or every script would need its own entry when the cache is
 	// full. The overshoot is limited to what later evictions can recover.
 	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - pending.estimated()
-	p.Target, p.Asked = p.Ledger.Grown()+pending.net()-freed+need, pending.brings+need
+	p.Target, p.TargetArgBytes = p.Ledger.Grown()+pending.net()-freed+need, pending.argBytes+need
 	if p.waitTimedOut() && freed == 0 { // an error is better than waiting forever
 		w.reach = 0
 	}
@@ -136,9 +136,9 @@ func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) 
 // Freeing returns how many bytes the entry being applied evicts. Some of them may already have been freed.
 func (p *Pipeline) Freeing() int64 { return p.opened.frees }
 
-// Ease tells the Pipeline how much memory is free on the fullest node. Each new peak restarts the timeout of the writes
-// that are waiting for memory, because it shows progress, for example from evictions in other shards.
-func (p *Pipeline) Ease(free int64) {
+// NoteFreeMemory tells the Pipeline how much memory is free on the fullest node. Each new peak restarts the timeout of
+// the writes that are waiting for memory, because it shows progress, for example from evictions in other shards.
+func (p *Pipeline) NoteFreeMemory(free int64) {
 	if p.stuck == 0 {
 		p.peakFree = free
 	} else if free > p.peakFree {
@@ -146,9 +146,9 @@ func (p *Pipeline) Ease(free int64) {
 	}
 }
 
-// starves starts or clears the timeout for writes that wait for memory. It is called after fill, and reports whether
-// writes are still waiting and no eviction is in flight.
-func (p *Pipeline) starves() bool {
+// updateStarvation starts or clears the timeout for writes that wait for memory. It is called after fill, and reports
+// whether writes are still waiting and no eviction is in flight.
+func (p *Pipeline) updateStarvation() bool {
 	w := &p.allowance
 	switch {
 	case w.entry != balance{} || w.ahead > 0 || w.bytes > 0 && !w.starved:
@@ -171,11 +171,11 @@ func (p *Pipeline) endWait() {
 }
 
 // measureKeys returns the memory used by keys. If memory is limited, it first frees deleted containers (see
-// freedAtOnce), so that the saving is attributed to the entry that deleted them.
+// maxFreeCalls), so that the saving is attributed to the entry that deleted them.
 func (p *Pipeline) measureKeys() int64 {
 	space := p.executor.space
 	if p.allowance.space != nil || p.Env.Limited() {
-		for i := 0; i < freedAtOnce && space.Free(); i++ {
+		for i := 0; i < maxFreeCalls && space.Free(); i++ {
 		}
 	}
 	return int64(space.Live())
@@ -183,24 +183,24 @@ func (p *Pipeline) measureKeys() int64 {
 
 // balance is the expected effect of entries on memory, in bytes.
 type balance struct {
-	brings  int64 // the size of the writes' arguments; see cache.Growth.Brings
-	adds    int64 // the most that the writes may add; see cache.Growth.Most
-	content int64 // the sum of estimate.content
-	frees   int64 // the bytes evicted
+	argBytes int64 // the size of the writes' arguments; see cache.Growth.Brings
+	adds     int64 // the most that the writes may add; see cache.Growth.Most
+	content  int64 // the sum of estimate.content
+	frees    int64 // the bytes evicted
 }
 
 func (b *balance) add(other balance) {
-	b.brings += other.brings
+	b.argBytes += other.argBytes
 	b.adds += other.adds
 	b.content += other.content
 	b.frees += other.frees
 }
 
 // net returns the growth that is known without estimating: arguments minus evictions.
-func (b *balance) net() int64 { return b.brings - b.frees }
+func (b *balance) net() int64 { return b.argBytes - b.frees }
 
 // estimated returns the most that the writes can add on top of their arguments.
-func (b *balance) estimated() int64 { return b.adds - b.brings }
+func (b *balance) estimated() int64 { return b.adds - b.argBytes }
 
 // admission is the result of allowance.admit.
 type admission uint8
@@ -280,7 +280,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 // enter adds the last admitted write to the entry's totals. It is separate from admit so that a write which ends up
 // waiting for the next entry isn't counted twice.
 func (w *allowance) enter() {
-	w.entry.brings += w.last.Brings
+	w.entry.argBytes += w.last.Brings
 	w.entry.adds += w.last.Most
 	w.entry.content += w.last.content
 }
@@ -319,7 +319,7 @@ func (w *allowance) learn(first, end *cache.Call, bytes int64) {
 			unknown++
 		}
 	}
-	if unknown > 0 && (w.learned == nil || len(w.learned) >= learnedRows) {
+	if unknown > 0 && (w.learned == nil || len(w.learned) >= maxLearned) {
 		w.learned = map[*cache.Command]int64{}
 	}
 	for c := first; c != end && unknown > 0; c = c.Next {

@@ -164,8 +164,8 @@ func (p *Pipeline) open(e *Entry) {
 			clients--
 		}
 		now := p.Env.Elapsed()
-		p.linger.back(clients, now)
-		p.inFlight.committed(now-own.left, p.writes.first != nil || p.proposing())
+		p.linger.noteCommitted(clients, now)
+		p.inFlight.committed(now-own.proposedAt, p.writes.first != nil || p.proposing())
 		p.Advance()
 	}
 	p.follow(p.preambleArgs)
@@ -238,7 +238,7 @@ func (p *Pipeline) beginPart(r *Request) bool {
 	case r.misses(c.entries[0].Index):
 		r.tries++
 		p.servePops(r)
-		p.continues(r)
+		p.requeue(r)
 	case r.Pop:
 		p.Waiters.Serve(r)
 		p.servePops(r) // serves the clients blocked on BLMOVE's destination
@@ -307,7 +307,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	}
 	if b.First != nil && (b.Full == 0 || b.Reply.Held() < b.Full) {
 		b.First.Now = p.Env.Now() // the remaining calls start a new timeout; see Retry
-		p.continues(r)
+		p.requeue(r)
 	} else {
 		p.finished(r)
 	}
@@ -344,8 +344,8 @@ func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended boo
 	return true
 }
 
-// continues puts the rest of a partly run batch back at the front of the write queue.
-func (p *Pipeline) continues(r *Request) {
+// requeue puts the rest of a partly run batch back at the front of the write queue.
+func (p *Pipeline) requeue(r *Request) {
 	r.last = nil
 	p.writes.pushFront(r)
 }

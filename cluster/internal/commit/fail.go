@@ -172,8 +172,8 @@ func (p *Pipeline) diskRefused(parts *Queue) {
 	}
 }
 
-// relieving returns the judge for the entry after diskRefused. It rejects writes whose entry.Relief is too low.
-func (p *Pipeline) relieving(judge Judge) Judge {
+// reliefJudge returns the judge for the entry after diskRefused. It rejects writes whose entry.Relief is too low.
+func (p *Pipeline) reliefJudge(judge Judge) Judge {
 	minRelief := p.relief
 	p.relief = entry.NoRelief
 	return func(c *cache.Call) cache.Verdict {

@@ -41,8 +41,8 @@ func (l *linger) wait(n int, now time.Duration) time.Duration {
 	return max(0, l.returned+min(2*(l.returned-l.proposed), maxLinger)-now)
 }
 
-// left records that an entry with n batches is being proposed.
-func (l *linger) left(n int, now time.Duration) {
+// noteProposed records that an entry with n batches is being proposed.
+func (l *linger) noteProposed(n int, now time.Duration) {
 	switch {
 	case l.skip > 0:
 		l.skip--
@@ -57,5 +57,5 @@ func (l *linger) left(n int, now time.Duration) {
 	l.proposed = now
 }
 
-// back records that the last entry was committed. n counts its batches plus those in the queue.
-func (l *linger) back(n int, now time.Duration) { l.expected, l.returned = n, now }
+// noteCommitted records that the last entry was committed. n counts its batches plus those in the queue.
+func (l *linger) noteCommitted(n int, now time.Duration) { l.expected, l.returned = n, now }

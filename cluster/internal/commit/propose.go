@@ -18,9 +18,9 @@ type proposal struct {
 	bytes         int   // size of its commands
 	balance
 
-	left  time.Duration // when it was proposed
-	term  uint64        // the Raft term in which it was submitted
-	until time.Duration // when the Pipeline gives up on it, if it was submitted
+	proposedAt time.Duration // when it was proposed
+	term       uint64        // the Raft term in which it was submitted
+	deadline   time.Duration // when the Pipeline gives up on it, if it was submitted
 }
 
 // propose builds the next entry and passes it to the log. It returns false if no entry could be built.
@@ -34,7 +34,7 @@ func (p *Pipeline) propose() bool {
 	p.writer.Known = p.knownTexts()
 	waiting := p.writes.n
 	e, size := p.fill()
-	if p.starves() && p.Cluster != nil {
+	if p.updateStarvation() && p.Cluster != nil {
 		p.Cluster.Starved()
 	}
 	if size == 0 {
@@ -49,9 +49,9 @@ func (p *Pipeline) propose() bool {
 		p.Hook.Closed(id)
 	}
 	data, now := p.encode(e, size), p.Env.Elapsed()
-	e.left, p.inFlight.proposed, p.inFlight.due = now, now, false
-	p.linger.left(waiting-p.writes.n, now)
-	e.until = now + SubmitPatience*time.Duration(1+len(data)/(8*EntryBytes))
+	e.proposedAt, p.inFlight.proposed, p.inFlight.due = now, now, false
+	p.linger.noteProposed(waiting-p.writes.n, now)
+	e.deadline = now + SubmitPatience*time.Duration(1+len(data)/(8*EntryBytes))
 	var ok bool
 	if e.term, ok = p.Log.Propose(id, data); !ok {
 		p.abort(id, Busy)
@@ -79,7 +79,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	}
 	judge := p.executor.judge
 	if p.relief != entry.NoRelief {
-		judge = p.relieving(judge)
+		judge = p.reliefJudge(judge)
 	}
 	p.clock, p.filling = p.Time(), filling{}
 	full := false
@@ -166,7 +166,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			}
 		}
 		// A call that is waiting for its origin only blocks its own client, so the entry stays open.
-		if p.Hook != nil && p.stops(r, c, judge) {
+		if p.Hook != nil && p.hookStops(r, c, judge) {
 			r.waits = true
 			return size, false
 		}
@@ -224,8 +224,8 @@ func (p *Pipeline) awaitsPreview(c *cache.Call, size int) bool {
 	return p.Hook != nil && p.Hook.Previews(c) && (size > 0 || !p.settled() || p.besides(nil))
 }
 
-// stops reports whether the Hook stops a batch before call c. Calls that precede a diverted call must run first.
-func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
+// hookStops reports whether the Hook stops a batch before call c. Calls that precede a diverted call must run first.
+func (p *Pipeline) hookStops(r *Request, c *cache.Call, judge Judge) bool {
 	if d := p.Hook.Admit(r, c, p.clock); d != Proceed {
 		return d == Wait
 	}

@@ -67,7 +67,7 @@ func (p *Pipeline) appendForwarded() {
 // to the leader. It reports whether any submitted entry was in flight.
 func (p *Pipeline) GiveUp() bool {
 	submitted, now := p.Submits && p.proposing(), p.Env.Elapsed()
-	p.endSubmitted(Unclear, func(e *proposal) bool { return e.until < now })
+	p.endSubmitted(Unclear, func(e *proposal) bool { return e.deadline < now })
 	return submitted
 }
 

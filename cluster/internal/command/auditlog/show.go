@@ -19,7 +19,7 @@ var (
 	// plainWord matches printable ASCII with no spaces, quotes, parentheses or backslashes.
 	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`)
 	userName  = regexp.MustCompile(`^[^<>#!\s]\S*$`)
-	openRule  = regexp.MustCompile(`^(?i:[-+~%&]\S*|db=[\d,]+|on|off|nopass|clearselectors|` +
+	safeRule  = regexp.MustCompile(`^(?i:[-+~%&]\S*|db=[\d,]+|on|off|nopass|clearselectors|` +
 		`all(keys|channels|commands|dbs)|nocommands|reset(pass|keys|channels|dbs)?)$`)
 )
 
@@ -63,7 +63,7 @@ func Shows(name string, args [][]byte, i int) bool {
 	arg := args[i][:min(len(args[i]), maxArgBytes)]
 	switch name {
 	case "acl|setuser":
-		return i == 2 && userName.Match(arg) || openRules(args[i])
+		return i == 2 && userName.Match(arg) || onlySafeRules(args[i])
 	case "config|set":
 		setting := args[i-i%2]
 		return len(setting) < maxArgBytes && config.IsSetting(string(setting)) &&
@@ -74,12 +74,12 @@ func Shows(name string, args [][]byte, i int) bool {
 	return name != "function|restore" || i > 2
 }
 
-// openRules reports whether an ACL SETUSER argument consists only of rules that contain no password. A selector holds
-// several rules in parentheses, and may span arguments.
-func openRules(arg []byte) bool {
+// onlySafeRules reports whether an ACL SETUSER argument consists only of rules that contain no password. A selector
+// contains several rules in parentheses, and may span arguments.
+func onlySafeRules(arg []byte) bool {
 	seen := 0
 	for rule := range bytes.FieldsSeq(bytes.TrimSuffix(bytes.TrimPrefix(arg, []byte("(")), []byte(")"))) {
-		if !openRule.Match(rule[:min(len(rule), maxArgBytes)]) {
+		if !safeRule.Match(rule[:min(len(rule), maxArgBytes)]) {
 			return false
 		}
 		seen += len(rule)
