@@ -51,10 +51,14 @@ const (
 
 // Memory tracks how a log affects the memory usage of its replicas.
 type Memory struct {
-	Ledger         quota.Ledger
-	Target         int64 // the expected Ledger.Grown after the entries in flight and the next one
-	TargetArgBytes int64 // the size of the arguments in those entries
-	Evicting       bool  // an eviction request is in flight; the owner clears this when it completes the request
+	Ledger quota.Ledger
+
+	// Allow sets Target to the expected Ledger.Grown after the entries in flight and the next one, and TargetArgBytes
+	// to the size of their arguments. On a follower, the owner also sets both from the leader's memory reports.
+	Target         int64
+	TargetArgBytes int64
+
+	Evicting bool // an eviction request is in flight; the owner clears this when it completes the request
 
 	opened   balance       // totals for the entry being applied, if this Pipeline proposed it
 	growing  int64         // bytes that the entry being applied has added so far
