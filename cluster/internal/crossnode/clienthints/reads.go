@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// MaxReadBytes limits the list of reads for one Period, to about 3,000 keys of 20 bytes. Further reads are not
-	// reported to other nodes.
+	// MaxReadBytes limits the list of reads that is sent to a node in each Period, to about 3,000 keys of 20 bytes.
+	// Further reads are not reported.
 	MaxReadBytes = 64 << 10
 
 	minReadBytes   = 8 << 10               // the size limit never drops below this, however slow the link

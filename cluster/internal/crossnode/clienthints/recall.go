@@ -13,9 +13,9 @@ const (
 )
 
 // Recall fetches the last-use times of a shard's keys for a replica that has just started or installed a snapshot.
-// Reads are not in the log, so without it no node would know which keys are hot after a rolling restart. A Recall
-// requests one list at a time from one node. Once it has ended, it answers requests from other nodes. The zero value
-// has not begun.
+// Reads are not in the log, so without a recall no node would know which keys are hot after a rolling restart. A Recall
+// requests one list at a time from one node. Once it has ended, it supplies lists to other nodes. The zero value has
+// not begun.
 type Recall struct {
 	begun, ended bool
 	since        time.Duration // when the recall began or ended
@@ -24,7 +24,7 @@ type Recall struct {
 	cursor   uint64
 	asking   bool          // a request is in flight, or there is no node to ask
 	askedAt  time.Duration // when that request was made
-	index    uint64        // the replica must first apply this index, or older writes would overwrite the use times
+	index    uint64        // wait until this entry is applied, or older writes would overwrite the fetched times
 	refusals int
 	timeouts int
 }
@@ -65,15 +65,16 @@ func (r *Recall) end(now time.Duration) { *r = Recall{begun: true, ended: true, 
 // UseLister is cache.Space.AppendUses for one shard.
 type UseLister func(dst []byte, cursor uint64) (list []byte, next uint64)
 
-// HandleFrame handles a frame that RecallShard has assigned to this shard. It answers a request, or returns the list
-// contained in an answer.
+// HandleFrame handles a frame that RecallShard has assigned to this shard. If the frame is a request, HandleFrame
+// answers it. If it is an answer, HandleFrame returns the list to apply, if any.
 func (r *Recall) HandleFrame(links Links, from NodeID, frame []byte, applied uint64, now time.Duration,
 	uses UseLister) []byte {
 	k, shard, body := parse(frame)
 	cursor, number, list := binary.LittleEndian.Uint64(body), binary.LittleEndian.Uint64(body[8:]), body[recallBytes:]
 	if k == askUsesFrame {
 		answer := recallFrame(usesFrame, int(shard), 0, applied)
-		// Replicas that started together, for example after a split, have nothing to tell each other.
+		// In a request, number is the age of the requester's recall. Send a list only if ours ended before that one
+		// began: replicas that started together, for example after a split, have nothing to tell each other.
 		if r.ended && now-r.since > time.Duration(number) {
 			answer, cursor = uses(answer, cursor)
 			binary.LittleEndian.PutUint64(answer[headBytes:], cursor)
