@@ -17,13 +17,13 @@
 //	               <--------------  answer: the events after 7 and through 9
 //	wait: after 9  -------------->  the answer is sent after the next event
 //
-// Requests and answers may be lost, duplicated or delayed, because each answer states the range that it covers. Time
-// only determines when a node retries. If no reachable peer still has some events, the node skips them and disconnects
+// Requests and answers may be lost, duplicated or delayed, because each answer states the range that it covers. Timers
+// only determine when a node retries. If no reachable peer still has some events, the node skips them and disconnects
 // their listeners (the clients that subscribe to keyspace events).
 //
 // A new process has no position. It adopts a peer's position, or its own replica's once that replica is the leader, so
-// replaying a log publishes nothing. It disconnects only the listeners that subscribed before the last event preceding
-// that position.
+// replaying a log publishes nothing. It disconnects the listeners that may have subscribed before the last event
+// preceding that position.
 //
 // # Frame
 //

@@ -30,8 +30,8 @@ type Ports interface {
 	// Publish delivers an event to this node's listeners.
 	Publish(e Event)
 	// Missed reports that some events may never be published on this node. It is called before any later event is
-	// published. All missed events are older than quiet, so a listener that subscribed more recently has missed
-	// nothing.
+	// published. The quiet argument is a lower bound on the age of the missed events, so a listener that subscribed
+	// more recently has missed nothing.
 	Missed(quiet time.Duration)
 	// Elapsed returns the age of the process.
 	Elapsed() time.Duration
@@ -44,12 +44,12 @@ type Feed struct {
 	ports    Ports
 	position Position // all events up to here have been published or skipped
 
-	own      history // the local replica's events; kept after it is removed, as the next one may not have them
-	applying bool    // the replica is appending to own
-	attached bool    // own also has every event after position, so no peer is needed
+	own      history // the local replica's events; they outlive it, because its successor may not have them
+	applying bool    // the replica is appending to that history
+	attached bool    // that history has every event after position, so no peer is needed
 
 	unanswered bool     // the leader has not answered since the last Tick
-	resume     Position // the latest end of any history that starts after position; 0 if no gap is known
+	resume     Position // where to skip to if no peer has the next events; 0 if no gap is known
 	lacking    []NodeID // the peers that don't have the events after position
 
 	waiting []question // at most one per peer; each expires at its second Tick
@@ -65,7 +65,7 @@ type question struct {
 // New returns a Feed without a position.
 func New(ports Ports) *Feed { return &Feed{ports: ports} }
 
-// Begin reports that the replica will add every event after p. blank means that there were no earlier events.
+// Begin reports that the replica will add every event after p. If blank is true, there were no earlier events.
 func (f *Feed) Begin(p Position, blank bool) {
 	f.own = history{floor: p, through: p, blank: blank, changed: f.ports.Elapsed()}
 	f.applying, f.attached = true, false
@@ -88,7 +88,8 @@ func (f *Feed) Applying() bool { return f.applying }
 // Bytes returns the memory used by the events that the Feed keeps for its peers.
 func (f *Feed) Bytes() int { return f.own.bytes }
 
-// Add records the replica's next event, and publishes it if the Feed is attached.
+// Add records the replica's next event. If the local replica is the Feed's source, Add also publishes the event, unless
+// it is at or before the Feed's position.
 func (f *Feed) Add(e Event) {
 	f.own.add(e, f.ports.Elapsed())
 	if f.attached && e.At > f.position {
@@ -105,7 +106,8 @@ func (f *Feed) Applied(p Position) {
 	f.answerWaiting()
 }
 
-// Lead reports that the replica is the leader, so the entries after p are new rather than replayed.
+// Lead reports that the replica is the leader, so the entries after p are new rather than replayed. A Feed without a
+// position then starts at p.
 func (f *Feed) Lead(p Position) {
 	switch {
 	case !f.applying || f.position != 0:
@@ -164,9 +166,11 @@ func (f *Feed) receiveQuestion(from NodeID, m frame) {
 	}
 }
 
-// answer builds the answer for a peer at position asked. news reports whether the answer ends the peer's wait.
+// answer builds the answer for a peer at the given position. The second result is true if the answer ends the peer's
+// wait, because it has events or reveals a gap.
 func (f *Feed) answer(asked Position) (a frame, news bool) {
-	if asked == 0 && (!f.attached || f.own.through < f.position) { // the peer would start with stale events
+	// A peer without a position adopts the end of our history, so offer that only if it is up to date.
+	if asked == 0 && (!f.attached || f.own.through < f.position) {
 		return frame{kind: answer}, false
 	}
 	a = f.own.answer(asked)
@@ -245,11 +249,12 @@ func (f *Feed) skipIfGone() bool {
 	if f.resume == 0 || slices.ContainsFunc(f.ports.Peers(), mayHave) {
 		return false
 	}
-	f.skip(max(f.resume, f.own.through), 0) // skip disconnects the listeners, so skip the available events too
+	// Skipping disconnects the listeners anyway, so there is no point in publishing the events that follow the gap.
+	f.skip(max(f.resume, f.own.through), 0)
 	return true
 }
 
-// skip jumps ahead to p. See Ports.Missed for the meaning of quiet.
+// skip jumps ahead to p. It passes the quiet argument on to Ports.Missed.
 func (f *Feed) skip(p Position, quiet time.Duration) {
 	f.ports.Missed(quiet)
 	f.advance(p)

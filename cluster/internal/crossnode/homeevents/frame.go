@@ -10,7 +10,7 @@ type kind uint8
 const (
 	poll   kind = iota + 1 // requests an immediate answer
 	wait                   // requests an answer as soon as there are events
-	answer                 // carries the events after asked, unless floor is later
+	answer                 // carries the events after the requester's position, unless there is a gap
 )
 
 // frame is a decoded frame of any kind.
@@ -19,7 +19,7 @@ type frame struct {
 	searching bool          // the requester knows of a gap
 	asked     Position      // the requester's position, or 0 if it has none
 	floor     Position      // the sender doesn't have the events up to here
-	through   Position      // the end of the answer, or 0 if the sender has no events to offer
+	through   Position      // the end of the answer, or 0 if the sender has no history to offer
 	quiet     time.Duration // set for a requester without a position; see Ports.Missed
 	events    []Event
 }

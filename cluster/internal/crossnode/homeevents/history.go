@@ -24,7 +24,8 @@ type Event struct {
 }
 
 const (
-	// historyBytes limits the events that a replica keeps. A node that needs an older event disconnects its listeners.
+	// historyBytes limits the events that a replica keeps. A node that needs an event that no replica has any more
+	// disconnects its subscribers.
 	historyBytes = 8 << 20
 
 	// answerBytes is the size at which an answer stops accepting further entries.
@@ -71,7 +72,8 @@ func after(events []Event, p Position) []Event {
 	return events[sort.Search(len(events), func(i int) bool { return events[i].At > p }):]
 }
 
-// answer returns the events after asked. It never splits an entry, so another replica can continue where it ends.
+// answer returns the events after the given position, up to about answerBytes. It never splits an entry's events, so
+// another replica can continue where the answer ends.
 func (h *history) answer(asked Position) frame {
 	f := frame{kind: answer, asked: asked, floor: h.floor, through: h.through}
 	if asked < h.floor {
