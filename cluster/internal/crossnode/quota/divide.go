@@ -7,8 +7,8 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Never is the eviction floor (see Divide) of a node that has free memory: no key is cold enough to be evicted on that
-// node's behalf.
+// Never is the eviction floor (see Divide) of a node that has plenty of free memory: no key is cold enough to be
+// evicted on that node's behalf.
 const Never cache.Coldness = math.MaxUint64
 
 // reservePart makes a node keep 1/64 of its limit free, so that warm shards can grow while cold ones make room.
@@ -17,7 +17,7 @@ const reservePart = 64
 // Need is what a node knows about the memory demand of a shard that it holds.
 type Need struct {
 	Cold  cache.Coldness // coldness of the keys that its leader would evict next; 0 if it can evict none
-	Wants int64          // bytes by which its writes would grow it
+	Wants int64          // bytes by which the shard's pending writes would grow it
 }
 
 // Divide divides a node's memory among its shards. It sets quotas[i] to the number of bytes by which the shard of
@@ -40,9 +40,9 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	floor = max(1, coldest.Floor())
 	cold := func(n Need) bool { return n.Cold >= floor }
 	for i, n := range needs {
-		// With only one shard, its leader always evicts, even if this node doesn't know its coldness yet.
+		// A node's only shard always counts as cold, even if the node doesn't know its coldness yet.
 		if (cold(n) || len(needs) == 1) && quotas[i] < n.Wants {
-			// The leader evicts to cover the shortfall. Other shards shrink only once it has no cold keys left.
+			// This shard's leader evicts its own keys to cover the shortfall, so other shards need not shrink for it.
 			quotas[i] = max(0, left-reserve)
 			left, spare = left-quotas[i], spare+n.Wants-quotas[i]
 		}

@@ -58,8 +58,9 @@ type Grant struct {
 	ahead *Row   // the report's row if the reporting node was ahead of this replica, or else nil
 }
 
-// Grant converts a row of a report into a Grant. A row without an index is relative to the current entry: its node's
-// snapshot already includes the earlier growth, and counting that again would evict keys for it twice.
+// Grant converts a row of a report into a Grant. A row has no index if its node has just installed a snapshot. Its
+// quota is then taken as relative to this replica's latest entry, because the snapshot already includes the earlier
+// growth, and counting that again would evict keys for it twice.
 func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	index := cmp.Or(row.Index, l.mark(0).index)
 	at := l.At(index)
@@ -70,14 +71,14 @@ func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	return g
 }
 
-// negligible is how many bytes Review allows to be counted twice. Correcting such small amounts could admit a second
-// small write after the one that exceeds the limit.
+// negligible is the largest error in Grant.Free that Review leaves uncorrected. Correcting such small amounts could
+// admit a second small write after the one that exceeds the limit.
 const negligible = 128 << 10
 
-// Review corrects a grant for entries that its report has already counted, because the reporting node may have been
-// ahead of this replica or partway through its next entry. Counting them twice would reject writes that fit. The
-// ceiling is corrected only for entries that the report certainly includes, so writes may have to wait for evictions or
-// for the next report.
+// Review corrects a grant as this replica applies entries that the report has already counted. That happens if the
+// reporting node was ahead of this replica, or partway through its next entry. Counting those entries twice would
+// reject writes that fit. The ceiling is corrected only for entries that the report certainly includes, so writes may
+// have to wait for evictions or for the next report.
 func (l *Ledger) Review(g *Grant) {
 	if g.next == 0 {
 		return
@@ -108,8 +109,8 @@ var Unlimited = Room{Credit: boundless, Floor: Never, Reach: boundless, Limit: b
 // boundless is larger than any real memory size, but small enough not to overflow.
 const boundless = 1 << 60
 
-// Within returns r further restricted by g. evicts says whether the leader's policy allows eviction, and own says
-// whether this shard has keys that can be evicted.
+// Within returns r further restricted by g, given the result of Ledger.Grown. The evicts argument says whether the
+// leader's policy allows eviction, and the own argument whether this shard has keys that can be evicted.
 func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	if credit := g.Ceiling - grown; credit < r.Credit {
 		r.Credit, r.Floor = credit, g.Report.Floor
@@ -121,7 +122,8 @@ func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	return r
 }
 
-// WithReserves raises the credit toward limit, but not beyond the free memory that any node has below its maxmemory.
+// WithReserves raises the credit to at most limit bytes, by drawing on the memory that the nodes keep in reserve. It
+// doesn't raise it so far that a node would exceed its maxmemory.
 func (r Room) WithReserves(grants []Grant, grown, limit int64) Room {
 	for _, g := range grants {
 		limit = min(limit, g.Free-grown)

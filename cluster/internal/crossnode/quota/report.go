@@ -20,7 +20,7 @@ type Report struct {
 	Free   int64          // negative if the node is over its limit
 	Floor  cache.Coldness // see Divide
 	Evicts bool           // one of the node's shards has keys that can be evicted
-	Urgent bool           // writes are waiting for room, or the node is over its limit; peers should report now
+	Urgent bool           // asks the peers to report now, for example because writes are waiting for room
 	Keeps  bool           // the node's policy is noeviction
 	Rows   []Row          // one per shard that the node holds, in shard order
 }
@@ -31,7 +31,7 @@ type Row struct {
 	Index uint64 // the node's applied index, or 0 after a snapshot; Quota and Wants are relative to it
 	Quota int64
 	Leads bool
-	Need  // set if the node leads the shard
+	Need  // other nodes use it only if Leads is true
 }
 
 const (

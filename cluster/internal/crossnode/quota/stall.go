@@ -14,8 +14,8 @@ type Stall struct {
 	since   time.Duration // when it fell behind or last made progress, whichever is later
 }
 
-// Note records the node's own latest report, and whether that is Behind any other. It reports whether the node is
-// stalled.
+// Note records this node's latest report, and whether another node is ahead of it (see Report.Behind). It reports
+// whether this node is stalled.
 func (s *Stall) Note(own *Report, behind bool, now time.Duration) bool {
 	var applied uint64
 	for _, row := range own.Rows {
