@@ -14,8 +14,8 @@ const (
 	// handOver is the cost of passing a slice (one short step of a digest) from one actor to another and back.
 	handOver = 50 * time.Microsecond
 
-	// A slice of work that takes longer than these two limits allow is assumed to have been interrupted, and the excess
-	// is not charged. Otherwise, pausing the process for a minute would stop comparisons for hours.
+	// A slice that takes longer than slowestSlice, plus slowestByte for each byte, is assumed to have been interrupted,
+	// and the excess is not charged. Otherwise, pausing the process for a minute would stop comparisons for hours.
 	slowestSlice = time.Millisecond
 	slowestByte  = 10 * time.Nanosecond
 )
