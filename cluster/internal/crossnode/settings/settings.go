@@ -65,7 +65,7 @@ func NewNode(start Values) *Node { return &Node{start: start, unstored: Values{}
 // Set applies values locally, until the cluster next stores values for the same settings.
 func (n *Node) Set(values Values) { maps.Copy(n.unstored, values) }
 
-// Unused reports whether no value has been set, either on this node or in its cluster.
+// Unused reports whether the cluster has no records, and this node has no values waiting to be stored.
 func (n *Node) Unused() bool { return len(n.stored) == 0 && len(n.unstored) == 0 }
 
 // Learn updates the view with the latest version of the cluster's records.
@@ -93,7 +93,8 @@ func (n *Node) InForce(self string) Values {
 	return all
 }
 
-// Changes returns the record changes that store values, plus anything else about this node that isn't stored yet.
+// Changes returns the record changes that store the given values, along with anything else about this node that isn't
+// stored yet. They may also delete the records of former members; see maxTexts.
 func (n *Node) Changes(self string, members []string, values Values) (changes []topology.TextChange) {
 	news := n.news(self)
 	maps.Copy(news, values)
@@ -114,7 +115,8 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	return changes
 }
 
-// news returns this node's values that are newer than the stored ones.
+// news returns this node's values that are newer than the stored ones: those passed to Set, and startup values that
+// have been edited since the last run.
 func (n *Node) news(self string) Values {
 	news := Values{}
 	for line := range strings.SplitSeq(n.stored[nodePrefix+self], "\n") {
