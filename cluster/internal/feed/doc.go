@@ -17,6 +17,6 @@
 // nothing until a replica connects, and survives leader changes. The drawback is that offsets differ between nodes, so
 // a replica that moves to another node needs a full sync.
 //
-// A Feed uses a mutex instead of being an actor, because effects must be in their final order before their shard is
-// released.
+// A Feed uses a mutex instead of being an actor, because a write's effects must be in the stream before its shard runs
+// the next write.
 package feed

@@ -32,7 +32,7 @@ type Feed struct {
 // history is the stream since the last full sync that started while no other replica was connected.
 type history struct {
 	id         string // empty if there is no history, in which case Append does nothing
-	first, end int64  // the offsets before the first byte in blocks, and after the last
+	first, end int64  // the offsets at which the data in blocks starts and ends
 	blocks     []*block
 	spare      *block // the last dropped block, reused so that a full backlog doesn't allocate
 
@@ -68,7 +68,8 @@ func (f *Feed) Attach(id string, to Replica) *Reader {
 	return f.add(to, f.end)
 }
 
-// Resume returns a reader that continues where the replica left off, or nil if that position is not in the backlog.
+// Resume returns a reader that continues where the replica left off. It returns nil if that position is not in the
+// backlog, or if no server of the replica's kind has had a full sync in this history.
 func (f *Feed) Resume(to Replica) *Reader {
 	f.mu.Lock()
 	defer f.mu.Unlock()

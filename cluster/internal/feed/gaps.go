@@ -13,7 +13,7 @@ const (
 	modules
 	extendedStreams
 	highDatabases
-	fieldTTLs      // hash field TTLs, wrapped in a guard script
+	fieldTTLs      // hash field TTLs, sent in a guard script that ignores an unknown command
 	recentCommands // newer commands that were sent without a guard
 	features
 )
@@ -83,8 +83,8 @@ func (f *Feed) UseDatabase(db int) {
 	}
 }
 
-// UseExtendedStreams records an XNACK or XADD IDMP, and reports whether it may be sent. Valkey and Redis 7 would
-// discard the whole transaction that contains it.
+// UseExtendedStreams records a stream write that needs Redis 8.8, such as XNACK or XADD IDMP, and reports whether it
+// may be sent. Valkey and Redis 7 would discard the whole transaction that contains it.
 func (f *Feed) UseExtendedStreams() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

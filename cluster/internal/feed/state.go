@@ -46,7 +46,8 @@ func (f *Feed) Refuse(to Replica, cause error) {
 	f.failure = Failure{Replica: to, Cause: cause}
 }
 
-// Tick advances the Feed's timers, and frees the blocks that slow readers have finished with since the last call.
+// Tick advances the Feed's timers, closes the readers that are too slow, and frees the blocks that are no longer
+// needed.
 func (f *Feed) Tick(passed time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
