@@ -30,8 +30,8 @@ func (x *Deadlines) Observe(set *Set, members int, now time.Duration) {
 	x.set, x.members = set, members
 }
 
-// Left returns the time until an index expires, or 0 if it has expired. temporary is false if Observe has not seen it
-// as a TEMPORARY index.
+// Left returns the time until an index expires, or 0 if it has expired. The second result is false if Observe has not
+// seen it as a TEMPORARY index.
 func (x *Deadlines) Left(d *Definition, now time.Duration) (left time.Duration, temporary bool) {
 	deadline, temporary := x.of[d]
 	return max(0, deadline-now), temporary

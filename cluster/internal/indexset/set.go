@@ -146,8 +146,9 @@ type Change func(present *Set) (*Set, error)
 // Cluster stores the definitions for all of its nodes. Its methods are safe for concurrent use, and each calls done
 // once, from an actor.
 type Cluster interface {
-	// Change replaces the definitions on all nodes. done receives nil once this node has the new definitions, or else
-	// change's error or the reason why the cluster has not confirmed the change.
+	// Change replaces the definitions on all nodes. The callback receives nil once this node has the new definitions.
+	// Otherwise it receives the error from the change function, or the reason why the cluster has not confirmed the
+	// change.
 	Change(change Change, done func(error))
 
 	// Refresh calls done once this node has every change that any node acknowledged before the call. If done receives
