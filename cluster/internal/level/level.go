@@ -17,7 +17,7 @@ const (
 	Newest = 12
 )
 
-// FewMembers is the maximum number of members that a node without ManyMembers can decode.
+// FewMembers is the maximum number of members that a node can decode if it doesn't support level ManyMembers.
 const FewMembers = 32
 
 // Levels 2 and 3, of release 0.1.0.
@@ -32,9 +32,9 @@ const (
 const (
 	Terms            = 4 // an entry has a header with its level and the settings for its commands
 	Redis8           = 4 // the commands and types of Redis 8 and its modules, and its version number
-	ScriptConditions = 4 // a logged script carries script.Conditions; a full node rejects its individual calls
-	PackedLogs       = 4 // the members' logs have packed segments
-	Parts            = 4 // a node runs its shards' parts of a multi-key command that another node has split
+	ScriptConditions = 4 // a logged script carries script.Conditions; a full cache rejects its commands, not the script
+	PackedLogs       = 4 // the members' logs may contain segments in the packed format
+	Parts            = 4 // a node runs its own shards' share of a multi-key command that another node has split
 	Door             = 4 // nodes without a shared secret authenticate with keys in their handshake
 	Indexes          = 4 // the meta group stores search indexes
 	Traits           = 4 // the meta group stores the members' zones and numbers of databases
@@ -60,8 +60,8 @@ const (
 	ClientIDs = 5 // client ids are unique in a replicated cluster, so nodes can look up each other's clients
 	Settings  = 5 // a replicated cluster's meta group stores the settings that govern keys
 
-	Splits      = 5 // shards can split: logs have seals and children, and shard numbers are sparse
-	ManyMembers = 5 // a cluster or group can have more than FewMembers, and pulses can be less frequent
+	Splits      = 5 // shards can split: a log can be sealed and have children, and shard numbers are sparse
+	ManyMembers = 5 // a cluster or group can have more than FewMembers, and heartbeats can be less frequent
 	Shedding    = 5 // an in-memory replica drops its keys when it starts receiving a snapshot
 	// OriginDeadlines lets a loaded value have a firm deadline: an expiration time that belongs to the value itself,
 	// not just to the cached copy. EXPIRE also reaches a write-behind origin.
@@ -74,7 +74,7 @@ const (
 	Bundles   = 5 // one frame carries the entries and responses of many Raft groups
 
 	// Duplex connections carry Raft frames in both directions. Any two nodes that support this level use them, whatever
-	// the cluster's level.
+	// the cluster's level, unless they connect through TLS.
 	Duplex = 5
 
 	// Hints don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's level.
@@ -115,8 +115,8 @@ const (
 
 	Restores = 6 // a record in the meta group keeps clients out while a new cluster restores its keys
 
-	// Cleanups makes logs and snapshots record that a new leader has marked as stale the keys that follow their
-	// origin's changes. Followers can then serve reads of those keys again.
+	// Cleanups concerns keys that follow their origin's changes, which a new leader marks as stale. Logs and snapshots
+	// record that it has done so, and followers can then serve reads of those keys again.
 	Cleanups = 6
 
 	// Facets adds FT.TAGVALS and FT.CONFIG. Any two nodes that support this level exchange the revised search requests
@@ -188,8 +188,8 @@ const (
 //
 //   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
 const (
-	// NetGrowth changes the effect of an entry whose bound says that memory is exhausted (the sentinel 1): it rejects
-	// scripts that fill a queue before they write, and aborts no other script.
+	// NetGrowth changes the effect of an entry whose memory bound is the sentinel 1, which means that memory is
+	// exhausted. A script that may fill a queue is rejected before it writes, and no other script is aborted.
 	NetGrowth = 9
 
 	FollowerLeases = 9 // followers request leases; an entry records whether its scripts only use declared keys
@@ -221,8 +221,8 @@ const (
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are split across the shards
 
-	// Pasts makes the Pub/Sub messages of writes list their causal dependencies. Nodes wait for their replicas to
-	// deliver them.
+	// Pasts adds causal dependencies (earlier Pub/Sub messages) to each log entry that may publish. Nodes then wait for
+	// their own replicas to deliver that entry's messages.
 	Pasts = 11
 
 	// HomeEvents don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's
