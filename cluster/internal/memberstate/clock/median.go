@@ -21,14 +21,13 @@ type Median struct {
 
 const maxError = 500 * time.Millisecond
 
-// Offset returns the difference between a wall clock that reads now and this node's monotonic clock, which reads
-// elapsed.
+// Offset returns the difference between a wall clock reading and a reading of this node's monotonic clock.
 func Offset(now time.Time, elapsed time.Duration) time.Duration {
 	return time.Duration(now.UnixNano()) - elapsed
 }
 
-// Update recomputes the median for a cluster with the given number of members. offsets holds this node's offset and the
-// other nodes' recent offsets. Update sorts it in place.
+// Update recomputes the median for a cluster with the given number of members. The slice holds this node's offset and
+// the other nodes' recent offsets, and Update sorts it in place.
 func (m *Median) Update(offsets []time.Duration, members int) {
 	slices.Sort(offsets)
 	median := offsets[(len(offsets)-1)/2]
@@ -45,18 +44,19 @@ func (m *Median) Known() bool { return m.offset.Load() != 0 }
 // Agreed reports whether a majority of members have clocks near the median. A log's clock is only set back if they do.
 func (m *Median) Agreed() bool { return m.agreed.Load() }
 
-// Bound returns the time at which a command takes effect. now and elapsed are this node's wall and monotonic clocks.
+// Bound returns the time at which a command takes effect, given this node's wall and monotonic clocks.
 //
-// Once the local clock is off by more than maxError, the remaining error tapers to zero. It does so gradually, because
-// otherwise the time would jump back and forth while a clock is near that limit.
+// A local clock within maxError of the median is used as it is. Beyond that, the result moves toward the median, and
+// equals it at twice maxError. The transition is gradual, because otherwise the time would jump back and forth while a
+// clock is near the limit.
 func (m *Median) Bound(now time.Time, elapsed time.Duration) time.Time {
 	ahead := m.Ahead(now, elapsed)
 	allowed := max(0, 2*maxError-ahead.Abs())
 	return now.Add(min(max(ahead, -allowed), allowed) - ahead)
 }
 
-// Correct returns the median time if this node's clock is wrong. Otherwise it returns now, which is more accurate,
-// because the median lags by the heartbeats' transit time.
+// Correct returns the median time if this node's clock is off by more than maxError. Otherwise it returns the local
+// time, which is more accurate, because the median lags by the heartbeats' transit time.
 func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
 	if ahead := m.Ahead(now, elapsed); ahead.Abs() > maxError {
 		return now.Add(-ahead)
@@ -64,7 +64,7 @@ func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
 	return now
 }
 
-// Ahead returns how far this node's clock is ahead of the median. now and elapsed are its wall and monotonic clocks.
+// Ahead returns how far this node's clock is ahead of the median, given its wall and monotonic clocks.
 func (m *Median) Ahead(now time.Time, elapsed time.Duration) time.Duration {
 	median := time.Duration(m.offset.Load())
 	if median == 0 {

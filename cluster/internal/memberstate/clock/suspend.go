@@ -11,8 +11,8 @@ import (
 // SuspendWatch measures how long the machine may have been suspended. Leases use the monotonic clock, which stops
 // during a suspend, so a node could rely on a lease that expired long ago. The wall clock keeps running, so the
 // difference between the two reveals the gap. CLOCK_BOOTTIME would reveal it too, but Go can read it only with a system
-// call, and only on Linux. Setting the wall clock forward looks like a suspend, and merely shortens the leases by that
-// step.
+// call, and only on Linux. Setting the wall clock forward looks like a suspend, and merely shortens or ends the current
+// leases.
 //
 // A lease that is shortened by Slept is safe, because:
 //
@@ -36,15 +36,15 @@ type SuspendWatch struct {
 // Clocks returns the wall clock and the monotonic clock at the same instant.
 type Clocks func() (now time.Time, elapsed time.Duration)
 
-// steps accumulates the changes in the difference between the wall clock and the monotonic clock. Two sums are enough
-// for any number of steps: newer grows until older has expired, and then replaces it. No step is therefore counted for
-// longer than two lease durations.
+// steps accumulates clock steps, which are changes in the difference between the wall clock and the monotonic clock.
+// Two sums are enough for any number of steps: the newer sum grows until the older one has expired, and then replaces
+// it. No step is therefore counted for longer than two lease durations.
 type steps struct {
 	offset       time.Duration // the difference after the last step
 	older, newer stepSum
 }
 
-// stepSum is a sum of steps that is counted until the monotonic clock reaches until.
+// stepSum is a sum of steps, and the monotonic time at which it stops being counted.
 type stepSum struct{ sum, until time.Duration }
 
 func (s stepSum) at(elapsed time.Duration) time.Duration {
@@ -100,7 +100,7 @@ func (s steps) at(elapsed time.Duration) time.Duration {
 	return s.older.at(elapsed) + s.newer.at(elapsed)
 }
 
-// with returns s plus the step to a new offset, which was detected at elapsed.
+// with returns s plus the step to a new offset. The elapsed argument is the monotonic time at which it was detected.
 func (s steps) with(offset, elapsed, lease time.Duration) steps {
 	step := offset - s.offset
 	s.offset = offset
