@@ -20,7 +20,7 @@ type Facts struct {
 	table *Table
 }
 
-// Facts returns what the node self knows. known is its latest topology.
+// Facts returns the view of the node with the given ID and latest topology.
 func (t *Table) Facts(self raft.NodeID, known *topology.Topology, now time.Duration) Facts {
 	return Facts{Self: self, Now: now, Topology: known, Shown: &t.shown, Reports: t.reports, table: t}
 }
@@ -28,7 +28,8 @@ func (t *Table) Facts(self raft.NodeID, known *topology.Topology, now time.Durat
 // IsMember reports whether this node is in the topology.
 func (f Facts) IsMember() bool { return f.Topology.Member(f.Self) != nil }
 
-// Outsider reports whether the cluster has removed this node, although some of its replicas may still have a vote.
+// Outsider reports whether this node has no replica of the meta group or is missing from the topology, typically
+// because the cluster has removed it. Some of its replicas may still have a vote.
 func (f Facts) Outsider() bool {
 	return f.Reports[Meta].View.Self == 0 || f.Topology.Version != 0 && !f.IsMember()
 }
@@ -70,15 +71,15 @@ func (f Facts) Members(g raft.Group) []raft.Member {
 func (f Facts) Settled(g raft.Group) bool { return f.list(g).settled }
 
 // MetaLeaderHas reports whether another node recently led the meta group with this topology version. Only heartbeats
-// that arrived after since count, because the leader may have moved to a newer version after an earlier one.
+// that arrived after the given time count, because the leader may have moved to a newer version since an earlier one.
 func (f Facts) MetaLeaderHas(version raft.Index, since time.Duration) bool {
 	list := &f.table.claimed[Meta]
 	heard := list.until - listTTL
 	return f.Now < list.until && heard > since && list.version == version
 }
 
-// Needs returns the reason why a forgotten node may not stop yet, or "". version is a topology version without the
-// node. A leader that follows an older version could still make the node a voter.
+// Needs returns the reason why a node removed by CLUSTER FORGET may not stop yet, or "". The version is that of a
+// topology without the node. A leader that follows an older version could still make the node a voter.
 func (f Facts) Needs(id raft.NodeID, version raft.Index) string {
 	isVoter := func(m raft.Member) bool { return m.Node == id && m.Voter }
 	for _, g := range f.Shown.Groups() {

@@ -10,15 +10,15 @@ import (
 // replicas.
 type leaders []lead // indexed by group
 
-// lead is a group's leader in the highest term that this node knows. It is never replaced by an older term, so two
-// nodes cannot redirect a client back and forth.
+// lead is a group's most recent known leader. It is never replaced by the leader of an older term, so two nodes cannot
+// redirect a client back and forth.
 type lead struct {
 	term  raft.Term
 	node  raft.NodeID
 	until time.Duration // when this information expires, on the actor.System.Elapsed clock
 }
 
-// ClaimTTL is how long a Claim is valid.
+// ClaimTTL is how long a Claim's sender counts as the leader, unless Table.Hear is given extra slack.
 const ClaimTTL = 300 * time.Millisecond
 
 // heard records that a node leads a group in a term, and reports whether that is new information.

@@ -34,7 +34,8 @@ func (reports Reports) HoldAncestor(l Lineage, g raft.Group) bool {
 	return ok && (reports[parent].View.Self != 0 || reports.HoldAncestor(l, parent))
 }
 
-// SealedParents returns how many of this node's replicas are sealed for a split, and whether it leads any of them.
+// SealedParents returns how many of this node's replicas are sealed (closed to writes) for a split, and whether it
+// leads any of them.
 func (reports Reports) SealedParents() (n int, led bool) {
 	for i := range reports {
 		if v := &reports[i].View; v.Sealed {

@@ -6,14 +6,15 @@ import "duva/raft"
 type Serving struct {
 	term  raft.Term  // the term in which this node leads; 0 if it doesn't
 	from  raft.Index // all earlier leaders' entries are at or before this index
-	leads bool       // those entries have been applied, so the server may serve the shard
+	leads bool       // the result of Leads
 }
 
-// Leads reports whether the server may serve the shard.
+// Leads reports whether the server may serve the shard: it is the leader, has applied all earlier leaders' entries, and
+// knows the cluster time.
 func (s *Serving) Leads() bool { return s.leads }
 
-// Note records a replica's view, and reports whether the result of Leads has changed. timed says whether the node knows
-// the cluster time, which it needs to expire keys.
+// Note records a replica's view, and reports whether the result of Leads has changed. The timed argument says whether
+// the node knows the cluster time, which it needs to expire keys.
 func (s *Serving) Note(v *raft.View, timed bool) (changed bool) {
 	if !Leads(v) {
 		s.term = 0

@@ -61,8 +61,8 @@ func (t *Table) Report(g raft.Group) *replica.Report { return &t.reports[g] }
 // LeadsMeta reports whether this node leads the meta group.
 func (t *Table) LeadsMeta() bool { return Leads(&t.reports[Meta].View) }
 
-// Note records the reports from this node's replicas, and takes ownership of serving. It reports whether there is a
-// change that clients and other nodes should learn of immediately.
+// Note records the reports from this node's replicas, and takes ownership of the serving slice. It reports whether
+// there is a change that clients and other nodes should learn of immediately.
 func (t *Table) Note(all []replica.Report, serving []Serving, self raft.NodeID, now time.Duration) (news bool) {
 	t.Extend(len(serving))
 	serving = sliceutil.Padded(serving, len(t.serving))
@@ -90,7 +90,7 @@ type Claim struct {
 	Term    raft.Term
 	Highest raft.ReplicaID // the highest replica ID ever assigned in the group
 	Yours   raft.ReplicaID // the receiver's replica; 0 if it has none
-	Members []raft.Member  // always sent to the meta group's leader; once a second to other nodes
+	Members []raft.Member  // always sent to the meta group's leader, but only periodically to other nodes
 }
 
 // Excludes reports whether the claim proves that the group has removed the receiver's replica, or has never committed
@@ -99,7 +99,9 @@ func (c *Claim) Excludes(own raft.ReplicaID) bool {
 	if c.Highest == 0 || own == c.Yours {
 		return false
 	}
-	overwritten := raft.Term(own>>16) < c.Term // a leader in a later term has committed without it
+	// A replica ID's high bits hold the term in which it was added. If that term is older than the claim's, a later
+	// leader has committed a configuration without the replica.
+	overwritten := raft.Term(own>>16) < c.Term
 	return own <= c.Highest || overwritten
 }
 
