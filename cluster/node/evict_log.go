@@ -138,7 +138,7 @@ const policyTimeout = 3 * time.Second
 // policyTimeout old. When one CONFIG SET changes both maxmemory and the shared policy, a node's new limit can arrive
 // before or after the policy.
 func (a *shardActor) awaitsPolicy(s *logState) bool {
-	keeps := func(g quota.Grant) bool { return g.Report.Keeps }
+	keeps := func(g quota.Grant) bool { return g.Report.NoEviction }
 	if !a.limits.evicts || !slices.ContainsFunc(s.grants, keeps) {
 		s.policyDue = 0
 		return false

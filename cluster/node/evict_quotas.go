@@ -157,7 +157,7 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 func (q *quotaActor) report(now time.Duration) {
 	n, cfg := q.node, q.node.Config()
 	r := &quota.Report{Limit: cfg.MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.nextUrgent}
-	r.Keeps = cfg.MaxMemoryPolicy == config.NoEviction
+	r.NoEviction = cfg.MaxMemoryPolicy == config.NoEviction
 	q.sent, q.nextUrgent = now, false
 	var needs []quota.Need
 	for _, s := range n.logs.present() {

@@ -33,11 +33,11 @@ type Link struct {
 // Failure describes the last replica that was too slow or did not complete its full sync.
 type Failure struct {
 	Replica
-	Cause error // nil if there was no failure within failureTerm
+	Cause error // nil if there was no failure within failureTTL
 	age   time.Duration
 }
 
-const failureTerm = time.Minute
+const failureTTL = time.Minute
 
 // Refuse records that a replica cannot get a full sync until an operator intervenes.
 func (f *Feed) Refuse(to Replica, cause error) {
@@ -56,7 +56,7 @@ func (f *Feed) Tick(passed time.Duration) {
 		r.silent += passed
 	}
 	f.failure.age += passed
-	if f.failure.age >= failureTerm {
+	if f.failure.age >= failureTTL {
 		f.failure = Failure{}
 	}
 }

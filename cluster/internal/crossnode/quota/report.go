@@ -14,15 +14,15 @@ import (
 //	+-----------+----------+-----------+-----------+======+
 //	row: shard (2), leads (1), index (8), quota (8), cold (8), wants (8)
 //
-// Numbers are little-endian. Bit 0 of flags is Evicts, bit 1 is Urgent, and bit 2 is Keeps.
+// Numbers are little-endian. Bit 0 of flags is Evicts, bit 1 is Urgent, and bit 2 is NoEviction.
 type Report struct {
-	Limit  int64          // maxmemory; 0 if the node has none or is stalled, and so sets no quotas
-	Free   int64          // negative if the node is over its limit
-	Floor  cache.Coldness // see Divide
-	Evicts bool           // one of the node's shards has keys that can be evicted
-	Urgent bool           // asks the peers to report now, for example because writes are waiting for room
-	Keeps  bool           // the node's policy is noeviction
-	Rows   []Row          // one per shard that the node holds, in shard order
+	Limit      int64          // maxmemory; 0 if the node has none or is stalled, and so sets no quotas
+	Free       int64          // negative if the node is over its limit
+	Floor      cache.Coldness // see Divide
+	Evicts     bool           // one of the node's shards has keys that can be evicted
+	Urgent     bool           // asks the peers to report now, for example because writes are waiting for room
+	NoEviction bool           // the node's policy is noeviction
+	Rows       []Row          // one per shard that the node holds, in shard order
 }
 
 // Row is the part of a report about one shard.
@@ -54,7 +54,7 @@ func (r *Report) Encode() []byte {
 	le := binary.LittleEndian
 	b := make([]byte, 0, headBytes+len(r.Rows)*rowBytes)
 	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(r.Limit)), uint64(r.Free)), uint64(r.Floor))
-	b = append(b, bit(r.Evicts)|bit(r.Urgent)<<1|bit(r.Keeps)<<2)
+	b = append(b, bit(r.Evicts)|bit(r.Urgent)<<1|bit(r.NoEviction)<<2)
 	for _, row := range r.Rows {
 		b = append(le.AppendUint16(b, uint16(row.Shard)), bit(row.Leads))
 		b = le.AppendUint64(le.AppendUint64(b, row.Index), uint64(row.Quota))
@@ -80,7 +80,7 @@ func Parse(b []byte) (*Report, error) {
 	}
 	le := binary.LittleEndian
 	r := &Report{Limit: int64(le.Uint64(b)), Free: int64(le.Uint64(b[8:])), Floor: cache.Coldness(le.Uint64(b[16:])), Evicts: b[24]&1 != 0, Urgent: b[24]&2 != 0}
-	r.Keeps = b[24]&4 != 0
+	r.NoEviction = b[24]&4 != 0
 	r.Rows = make([]Row, 0, len(b)/rowBytes)
 	for b = b[headBytes:]; len(b) > 0; b = b[rowBytes:] {
 		r.Rows = append(r.Rows, Row{

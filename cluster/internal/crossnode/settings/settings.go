@@ -48,9 +48,9 @@ type Cluster interface {
 
 const nodePrefix = "node "
 
-// maxTexts is the number of records above which the records of former members are deleted. They aren't deleted
+// maxRecords is the number of records above which the records of former members are deleted. They aren't deleted
 // immediately, because an in-memory node is not a member while it restarts.
-const maxTexts = 64
+const maxRecords = 64
 
 // Node is one node's view of the shared settings.
 type Node struct {
@@ -89,14 +89,14 @@ func (n *Node) InForce(self string) Values {
 			all[name] = value
 		}
 	}
-	maps.Copy(all, n.news(self))
+	maps.Copy(all, n.newerValues(self))
 	return all
 }
 
 // Changes returns the record changes that store the given values, along with anything else about this node that isn't
-// stored yet. They may also delete the records of former members; see maxTexts.
+// stored yet. They may also delete the records of former members; see maxRecords.
 func (n *Node) Changes(self string, members []string, values Values) (changes []topology.TextChange) {
-	news := n.news(self)
+	news := n.newerValues(self)
 	maps.Copy(news, values)
 	for _, name := range news.names() {
 		count, _ := n.lookup(name)
@@ -108,16 +108,16 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	}
 	for _, name := range n.stored.names() {
 		node, isNode := strings.CutPrefix(name, nodePrefix)
-		if len(n.stored) > maxTexts && isNode && node != self && !slices.Contains(members, node) {
+		if len(n.stored) > maxRecords && isNode && node != self && !slices.Contains(members, node) {
 			changes = append(changes, topology.TextChange{Text: topology.Text{Name: name}, Delete: true})
 		}
 	}
 	return changes
 }
 
-// news returns this node's values that are newer than the stored ones: those passed to Set, and startup values that
-// have been edited since the last run.
-func (n *Node) news(self string) Values {
+// newerValues returns this node's values that are newer than the stored ones: those passed to Set, and startup values
+// that have been edited since the last run.
+func (n *Node) newerValues(self string) Values {
 	news := Values{}
 	for line := range strings.SplitSeq(n.stored[nodePrefix+self], "\n") {
 		name, before, _ := strings.Cut(line, "=")

@@ -24,10 +24,10 @@ func TestAnUnstoredValueLastsUntilItsSettingIsStored(t *testing.T) {
 func TestTheTextsOfFormerMembersAreLimited(t *testing.T) {
 	n := NewNode(Values{"policy": "lru"})
 	var texts []topology.Text
-	for i := range maxTexts + 1 {
+	for i := range maxRecords + 1 {
 		texts = append(texts, topology.Text{Name: nodePrefix + strconv.Itoa(i), Body: "policy=lru\n"})
 	}
-	n.Learn(texts[:maxTexts])
+	n.Learn(texts[:maxRecords])
 	assert.Empty(t, n.Changes("0", []string{"1"}, nil))
 	n.Learn(texts)
 	assert.Len(t, n.Changes("0", []string{"1"}, nil), len(texts)-2)

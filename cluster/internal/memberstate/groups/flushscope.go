@@ -19,22 +19,22 @@ const (
 
 // masterTime records when this node was the master of a shard.
 type masterTime struct {
-	lasts bool          // the node leads the shard, or is its preferred leader
-	ever  bool          // the node has been the master, or may have been before startup
-	ended time.Duration // when the node noticed that it was no longer the master; 0 means at startup
+	current bool          // the node leads the shard, or is its preferred leader
+	ever    bool          // the node has been the master, or may have been before startup
+	ended   time.Duration // when the node noticed that it was no longer the master; 0 means at startup
 }
 
 // note records whether the node is the master now.
 func (t *masterTime) note(master bool, now time.Duration) {
-	if t.lasts && !master {
+	if t.current && !master {
 		t.ended = now
 	}
-	t.lasts, t.ever = master, t.ever || master
+	t.current, t.ever = master, t.ever || master
 }
 
 // within reports whether the node is the master, or has been within the given window.
 func (t *masterTime) within(window, now time.Duration) bool {
-	return t.lasts || t.ever && now-t.ended < window
+	return t.current || t.ever && now-t.ended < window
 }
 
 // NoteScope records whether this node is currently a shard's master, and reports whether the shard is in scope for its
