@@ -24,8 +24,8 @@ type Change struct {
 	Source int      // index into the origin's dependencies, 0 for its table option, or WholeKey
 	Values [][]byte // the watched columns as spelled in keys, with nil for NULL; empty if unknown
 
-	// Stamp identifies the change's commit on its server, and is the same on all nodes. It is 0 if unknown. Queue.Push
-	// sets it to the commit's End, if there is one.
+	// Stamp identifies the change's commit or notification on its server, and is the same on all nodes. It is 0 if
+	// unknown. Queue.Push sets it to the commit's End, if there is one.
 	Stamp uint64
 }
 
@@ -39,7 +39,8 @@ func (c Change) bytes() (n int) {
 	return n
 }
 
-// Commit holds the changes of one transaction. A Commit with only End set reports how far the log has been read.
+// Commit holds the changes of one transaction, or of several that are already visible. A Commit with only End set
+// reports how far the log has been read.
 type Commit struct {
 	ID    uint64 // transaction ID, or 0 if the commit is known to be visible
 	End   uint64 // log position after the commit, or 0 if unknown
@@ -48,16 +49,16 @@ type Commit struct {
 
 	// Version is the schema version (driver.Status.Version) that the rows were decoded with, or 0 if none was needed.
 	Version uint64
-	// Doubt means that a table may have changed since it was last inspected.
+	// Doubt means that the tables must be inspected again, usually because a definition may have changed.
 	Doubt bool
 
-	Changes []Change  // see Add
+	Changes []Change  // modify only through Add
 	All     OriginSet // origins whose keys must all be invalidated
 	Large   OriginSet // origins that are in All because they had too many changes
 	bytes   int       // total size of Changes
 }
 
-// Add adds a change, and takes ownership of its values.
+// Add adds a change, and takes ownership of its values. A change without values affects all of its origin's keys.
 func (c *Commit) Add(change Change) {
 	switch {
 	case c.All.Has(change.Origin):

@@ -17,7 +17,7 @@ type CommitRate struct {
 	until   time.Time // the database counts as busy until then
 }
 
-// Add counts the commits that arrived at now, and reports whether the database is busy.
+// Add counts the non-empty commits that arrived at now, and reports whether the database is busy.
 func (r *CommitRate) Add(commits []Commit, now time.Time) bool {
 	if now.Sub(r.since) > ratePeriod {
 		r.since, r.commits = now, 0

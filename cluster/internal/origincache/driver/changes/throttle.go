@@ -2,12 +2,12 @@ package changes
 
 import "time"
 
-// minInterval is the minimum time between two deletions of all of an origin's keys.
+// minInterval is the minimum time between two deletions that a Throttle allows.
 const minInterval = time.Second
 
 // Throttle limits how often all keys of one origin are deleted. Each such deletion scans the whole cache, so a database
-// that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. All requests within minInterval
-// therefore share one deletion. The zero value allows the first one immediately.
+// that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. Requests made within minInterval of
+// a deletion therefore share the next one. The zero value allows the first deletion immediately.
 type Throttle struct {
 	Wanted bool // a deletion is pending
 	next   time.Time
