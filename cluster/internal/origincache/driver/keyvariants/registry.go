@@ -6,11 +6,12 @@ import (
 )
 
 const (
-	// maxBytes limits a Registry's size. Take evicts the excess. At twice this size, Add drops all keys.
+	// maxBytes limits a Registry's size. Take evicts the excess. Beyond twice this size, Add empties the registry, and
+	// the next Take reports an overflow.
 	maxBytes    = 32 << 20
-	keyOverhead = 80 // bytes
+	keyOverhead = 80 // estimated bytes per key, in addition to its text
 
-	// maxAlike limits the keys with the same folded form. Any more are treated as unfoldable.
+	// maxAlike limits the keys with the same folded form (see fold). Further ones are invalidated by every change.
 	maxAlike = 16
 )
 
@@ -23,7 +24,7 @@ type Registry struct {
 	overflowed bool
 }
 
-// Add records an irregular key, whose wildcard values are stars. Call it before the key is loaded or written.
+// Add records an irregular key, given its name and wildcard values. Call it before the key is loaded or written.
 func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
 	if r.bytes > 2*maxBytes {
 		*r = Registry{overflowed: true}
@@ -45,7 +46,7 @@ func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
 }
 
 // Take removes and returns the keys that may be variants of the changed keys, plus any evicted to meet maxBytes. The
-// caller must invalidate them, or all keys if all is true, which means that the registry overflowed.
+// caller must invalidate them. If the registry overflowed, all is true, and the caller must invalidate every key.
 func (r *Registry) Take(changed [][]byte) (keys [][]byte, all bool) {
 	all, r.overflowed = r.overflowed, false
 	if r.bytes == 0 || len(changed) == 0 && r.bytes <= maxBytes {

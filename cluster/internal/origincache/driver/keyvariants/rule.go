@@ -12,8 +12,7 @@ import (
 const (
 	uuidBytes = 16
 
-	// maxSpellings limits the regular keys of one row, which are the common spellings that Spell enumerates. Beyond it,
-	// Spell gives up.
+	// maxSpellings limits the number of keys that Spell returns for one row. Beyond it, Spell returns nil.
 	maxSpellings = 256
 )
 
@@ -27,8 +26,8 @@ const (
 	Hex                             // the text is hexadecimal, and may have the dashes of a UUID
 	Decoded                         // with Hex: the column holds the decoded bytes
 	Swapped                         // with Decoded: the bytes may be ordered as by UUID_TO_BIN(text, 1)
-	Coerced                         // any text is allowed, and the query also coerces it to a number: 7up to 7, up to 0
-	Punctuated                      // with Coerced: that number is a time or has decimals
+	Coerced                         // the query may convert the text to a number: "7up" matches 7, and "up" matches 0
+	Punctuated                      // with Coerced: the text is converted to a time or a decimal, not an integer
 )
 
 const coercions = Coerced | Punctuated
@@ -59,7 +58,7 @@ type Rule []Variants
 func (r Rule) Exact() bool { return !slices.ContainsFunc(r, func(v Variants) bool { return v != 0 }) }
 
 // Spell returns the wildcard values of every regular key that may match a row's values, or nil if it cannot enumerate
-// them.
+// them. Regular keys use the common spellings, such as all lowercase or all uppercase.
 func (r Rule) Spell(values [][]byte) [][][]byte {
 	keys := [][][]byte{nil}
 	for i, variants := range r {
@@ -77,8 +76,8 @@ func (r Rule) Spell(values [][]byte) [][][]byte {
 	return keys
 }
 
-// Regular reports whether the key with these wildcard values is regular, meaning that Spell lists it for every row it
-// matches.
+// Regular reports whether the key with these wildcard values is regular: for any row that the key matches, Spell either
+// lists the key or returns nil.
 func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, Variants.regular) }
 
 // spell returns value and its regular spellings, or nil if it cannot enumerate them.
@@ -127,13 +126,13 @@ func (v Variants) regular(text []byte) bool {
 	return ok && oneCase && slices.ContainsFunc(encodings(id), func(e []byte) bool { return bytes.Equal(e, lower) })
 }
 
-// foldable reports whether text has the same letters and digits as a regular spelling of every value it matches, so
-// that a Registry can find it by its folded form.
+// foldable reports whether a Registry can find text by its folded form (see fold). For that, every value that text
+// matches must have a regular spelling with the same letters and digits as text.
 func (v Variants) foldable(text []byte) bool {
 	if coercible := v.coercible(text); coercible || v&^coercions == 0 {
 		return !coercible
 	}
-	_, padded := decode(append([]byte("0"), text...)) // UNHEX pads an odd number of digits this way
+	_, padded := decode(append([]byte("0"), text...)) // UNHEX pads an odd number of digits with a leading 0
 	return printable(text) && (v&Hex == 0 || !padded)
 }
 
