@@ -3,7 +3,7 @@ package lookups
 import "cmp"
 
 // Buffer holds results that arrive early. Nodes read the database's changes at different speeds, so a result may arrive
-// before this node has reached its rows. Without the buffer, the node would repeat the query.
+// before this node has read the changed rows that it belongs to. Without the buffer, the node would repeat the query.
 //
 // It keeps two generations of MaxBytes each. If a result has been dropped, the node runs the query itself. The zero
 // value is empty.

@@ -2,7 +2,7 @@
 // the keys that a changed row affects.
 //
 // Every node follows the database itself, so all see the same changed rows. One node, the [Runner], runs the queries
-// and sends each [Result] to the others, which keep it in a [Buffer] until they reach its rows:
+// and sends each [Result] to the others, which keep it in a [Buffer] until they have read the same changed rows:
 //
 //	found, missing := buffer.Take(ids)
 //	... wait a moment for further results, and run the query for the rows that are still missing ...

@@ -23,7 +23,7 @@ func NewScope(texts ...string) Scope {
 	return sha256.Sum256(b)
 }
 
-// ID returns the lookup ID for a changed row. stamp must be unique to its commit on the server.
+// ID returns the lookup ID for a changed row. stamp must identify the row's commit on the server; see changes.Change.
 func (s Scope) ID(stamp uint64, row [][]byte) ID {
 	sum := sha256.Sum256(appendRow(binary.AppendUvarint(s[:], stamp), row))
 	return ID(sum[:len(ID{})])
@@ -90,7 +90,7 @@ func appendRow(b []byte, row [][]byte) []byte {
 
 var errFrame = errors.New("the result of a lookup is damaged")
 
-// Parse decodes a frame. The result aliases its memory.
+// Parse decodes a frame. The result aliases the frame's memory.
 func Parse(frame []byte) (*Result, error) {
 	if len(frame) > MaxBytes {
 		return nil, errFrame
