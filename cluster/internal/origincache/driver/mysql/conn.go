@@ -31,7 +31,7 @@ type conn struct {
 
 	described map[*driver.Origin]*describedOrigin
 	renewed   time.Time     // when described and statements were last cleared
-	timeout   time.Duration // longest timeout of the origins in described
+	timeout   time.Duration // longest timeout of any origin described so far
 
 	allowed  int  // the session's max_allowed_packet
 	limit    int  // maximum size of a packet from the server
@@ -68,8 +68,8 @@ func (c *conn) command(payload []byte, deadline time.Time) error {
 	return c.Send(mywire.AppendPacket(nil, 0, payload), deadline)
 }
 
-// prepare returns the prepared statement for sql, which may use at most parameters placeholders. The statement is valid
-// until the next call.
+// prepare returns the prepared statement for sql, which is valid until the next call. It fails if sql needs more than
+// the given number of parameters.
 func (c *conn) prepare(deadline time.Time, sql string, parameters int) (s *mywire.Statement, err error) {
 	if s = c.statements[sql]; s == nil {
 		c.keepStatements(maxStatements-1, deadline)
@@ -111,7 +111,7 @@ func (c *conn) exec(deadline time.Time, sql string) error {
 	return err
 }
 
-// firstRow runs a statement without parameters, and returns its first row, which must have exactly columns columns.
+// firstRow runs a statement without parameters, and returns its first row, which must have the given number of columns.
 func (c *conn) firstRow(deadline time.Time, columns int, sql string) ([]string, error) {
 	if err := c.command(mywire.Query(sql), deadline); err != nil {
 		return nil, err

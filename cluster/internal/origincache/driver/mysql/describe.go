@@ -15,28 +15,28 @@ import (
 	"duva/config"
 )
 
-// A table's description is reread when it reaches these ages, or after an error. Loads can use an older one, because
-// they only need its primary key.
+// A table's description is reread when it reaches these ages, or after an error. Loads can use an older one than
+// stores, because a loaded value takes its columns from the query's result.
 const (
 	ageForLoads  = 10 * time.Second
 	ageForStores = time.Second
 )
 
-// minQueryTimeout leaves time for a page of List.
+// minQueryTimeout is the minimum statement timeout on the server. It leaves List enough time to read a page.
 const minQueryTimeout = 10 * time.Second
 
 // describedOrigin is a connection's cached description of an origin.
 type describedOrigin struct {
 	*mytable.Mapping
 	read, serverTime time.Time // when it was read, by our clock and by the server's
-	knowsRepeated    bool      // see findRepeated
+	knowsRepeated    bool      // findRepeated has set Repeated
 }
 
 // now returns the server's current time, which determines when rows expire.
 func (d *describedOrigin) now() time.Time { return d.serverTime.Add(time.Since(d.read)) }
 
-// ageFor returns the maximum age of a description for batch. If d says that a key cannot exist, d must have been read
-// after that key's load was requested, because a migration may have changed the key's type. d may be nil.
+// ageFor returns the maximum age of a description for batch. It returns 0 if d says that a key cannot exist, but was
+// read before that key's load was requested, because a migration may have changed the key's type. d may be nil.
 func (d *describedOrigin) ageFor(batch []*driver.Load) time.Duration {
 	for _, load := range batch {
 		if d != nil && d.read.Before(load.RequestedAt()) && !d.MayExist(load.Key.Stars) {
@@ -86,14 +86,15 @@ func (c *conn) describe(o *driver.Origin, age time.Duration, deadline time.Time)
 
 func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "MariaDB") }
 
-// findRepeated sets d.Repeated to the wildcards that the query uses more than once, except those that it compares only
-// with numbers. That takes several statements, so it isn't called until a load raises a warning.
+// findRepeated sets d.Repeated to the wildcards that the query uses more than once, except those that can match rows
+// only as numbers or times. That takes several statements, so it isn't called until a load raises a warning.
 func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err error) {
 	var stars, numeric []int
 	query := binlogcheck.ExpandLists(settings.Get)
 	for i := range strings.Count(settings.Pattern, "*") {
-		// An IN list that ExpandLists left alone counts as several uses only with MariaDB. MySQL may coerce the list's
-		// strings to numbers too, so any string would match the first row.
+		// Loads ignore truncation warnings about the wildcards in d.Repeated. With MySQL, that is unsafe for an IN list
+		// that ExpandLists left alone: MySQL may coerce the list's strings to numbers too, so any string would match
+		// the first row. Such a list therefore counts as several uses only with MariaDB.
 		if binlogcheck.Uses(query, i, c.isMariaDB()) > 1 {
 			stars = append(stars, i)
 		}
@@ -113,7 +114,8 @@ func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err er
 	return nil
 }
 
-// limitStatements returns the SQL that makes the server abandon a query once every origin's timeout has passed.
+// limitStatements returns the SQL that sets the server's lock and statement timeouts. They exceed the timeouts of o and
+// of the origins described earlier on c, up to a limit of one day.
 func (c *conn) limitStatements(o *driver.Origin) string {
 	c.timeout = min(max(c.timeout, o.Settings.Timeout), 24*time.Hour)
 	locks := fmt.Sprintf("SET lock_wait_timeout = %d, innodb_lock_wait_timeout = %[1]d", c.timeout/time.Second+1)

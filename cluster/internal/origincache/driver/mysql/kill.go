@@ -21,7 +21,7 @@ func (c *conn) hangUp(abort func(context.Context) bool) error {
 }
 
 // kill ends c's session from another connection; see driver.HangUp. If that is impossible, the timeouts from
-// limitStatements end it.
+// limitStatements end its statement.
 func (c *conn) kill(ctx context.Context) (alive bool) {
 	if !c.direct {
 		return true
@@ -64,8 +64,8 @@ func (m *monitor) closeStream(c *conn) {
 	_ = c.Conn.Close()
 }
 
-// sharesIDs reports whether earlier's connection ID still means the same session on c's server. After a switchover or a
-// restart, the ID may belong to one of the application's sessions.
+// sharesIDs reports whether the ID of an earlier connection still refers to the same session on c's server. After a
+// switchover or a restart, the ID may belong to one of the application's sessions.
 func (c *conn) sharesIDs(earlier *conn, deadline time.Time) bool {
 	if !c.direct || c.server != earlier.server || c.greeting.ID <= earlier.greeting.ID {
 		return false

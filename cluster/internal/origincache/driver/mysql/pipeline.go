@@ -21,8 +21,9 @@ func refusedByServer(err error) bool {
 	return ok
 }
 
-// pipeline sends as many of the leading requests as it can, at least one, and passes each reply to use. It returns the
-// number of replies, and an error only if the connection failed.
+// pipeline sends as many of the leading requests as it can, and passes each reply to the callback. If the first request
+// can't be prepared or is too large, that error is the only reply. It returns the number of replies, and an error only
+// if the connection failed.
 func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywire.Result, error)) (int, error) {
 	var sent []*mywire.Statement
 	out := c.Out[:0]

@@ -31,14 +31,14 @@ type stream struct {
 	*outbound.Conn
 	owner       *conn // owns the socket
 	decoder     *binlog.Decoder
-	position    uint64    // end of the last transaction
+	position    uint64    // how far the binlog has been read, excluding any open transaction
 	heard       time.Time // when input last arrived
 	continued   bool      // the next frame continues an event
 	interrupted atomic.Bool
 }
 
-// startStream requests the binlog starting at from. A new reader evicts any other with the same UUID (MySQL) or server
-// ID (MariaDB), so we pick a random ID that is higher than IDs based on counters or IPv4 addresses.
+// startStream requests the binlog from the given position. A new reader evicts any other with the same UUID (MySQL) or
+// server ID (MariaDB), so we pick a random ID that is higher than IDs based on counters or IPv4 addresses.
 func (c *conn) startStream(from place) (*stream, error) {
 	deadline := time.Now().Add(outbound.ConnectTime)
 	if err := c.exec(deadline, streamSettings); err != nil {
