@@ -104,7 +104,8 @@ func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	case whole && d.checksums:
 		event = event[:len(event)-crc32.Size]
 	}
-	if end != 0 && kind != format && kind != encryption { // these two are replayed from the file's start
+	// The server resends format and encryption events from the start of the file, so ignore their positions.
+	if end != 0 && kind != format && kind != encryption {
 		if err := d.advance(d.position&^math.MaxUint32 | end); err != nil {
 			return Transaction{}, err
 		}
@@ -131,8 +132,8 @@ func (d *Decoder) advance(position uint64) error {
 	return nil
 }
 
-// rotate moves to the next file. The event may arrive before the format description that says whether it has a
-// checksum.
+// rotate moves to the next file, unless no format description has arrived yet. A rotate event may precede the format
+// description that says whether it has a checksum, so rotate tests whether its last bytes are a valid checksum.
 func (d *Decoder) rotate(event []byte) error {
 	if !d.described {
 		return nil
@@ -153,7 +154,7 @@ func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended 
 	default:
 		t := d.open
 		if t == nil {
-			ended.All = allOrigins // for example, an incident event
+			ended.All = allOrigins // an unexpected event between transactions, such as an incident
 		} else if d.extend(kind, f, whole, tables) {
 			t.ID, d.open = cmp.Or(t.ID, d.position), nil
 			ended = t.Transaction

@@ -1,5 +1,5 @@
 // Package binlog decodes the binary log of MySQL and MariaDB into commits. A [Decoder] takes one event at a time, and
-// [Tables] says which rows matter. Numbers are little-endian, and each event has this layout:
+// [Tables] says which rows matter. Each event has this layout, with a little-endian header:
 //
 //	+----------+----------+------------+----------+---------+-----------+======+--------------+
 //	| time (4) | kind (1) | server (4) | size (4) | end (4) | flags (2) | body | crc (0 or 4) |

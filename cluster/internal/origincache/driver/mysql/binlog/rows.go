@@ -8,16 +8,16 @@ import (
 	"duva/cluster/internal/origincache/driver/changes"
 )
 
-// The rows of tables beyond these limits are not decoded, and invalidate all keys.
+// Limits on table maps. Rows that can't be decoded because of them invalidate all keys that they may affect.
 const (
-	maxMapped  = 4096 // tables per transaction
+	maxMapped  = 4096 // tables per transaction; at the limit, the earlier ones are forgotten
 	maxColumns = 4096
 )
 
 // mappedTable is a table as described by the table map event that precedes its rows.
 type mappedTable struct {
 	watches []Watch
-	layout  []storage // nil if unknown
+	layout  []storage // nil if unknown, or if there are no watches
 }
 
 // cell is one column of a row image.

@@ -34,14 +34,16 @@ type Watch struct {
 	OnDelete, OnUpdate bool
 }
 
-// namedIn returns the origins that watch a table which sql may name. schema is the session's default.
+// namedIn returns the origins that watch a table which sql may name. It returns none for ANALYZE, OPTIMIZE, FLUSH and
+// GRANT, which change no rows or columns. schema is the session's default.
 func (t *Tables) namedIn(schema, sql string) (origins changes.OriginSet) {
 	separates := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	words := strings.FieldsFunc(strings.ToLower(sql), separates)
 	if len(words) > 0 && slices.Contains([]string{"analyze", "optimize", "flush", "grant"}, words[0]) {
 		return 0
 	}
-	// An unusual name always matches, because its spelling depends on quoting and on the session's character set.
+	// A name with characters other than a-z, 0-9 and _ always matches, because its spelling depends on quoting and on
+	// the session's character set.
 	named := func(name string) bool { return strings.ContainsFunc(name, separates) || slices.Contains(words, name) }
 	for name, watches := range t.Watches {
 		if named(name.Table) && (strings.EqualFold(name.Schema, schema) || named(name.Schema)) {

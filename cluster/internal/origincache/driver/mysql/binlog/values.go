@@ -33,7 +33,7 @@ type storage struct {
 }
 
 // layoutOf returns the storage of each column, given a table map's types and metadata. It returns nil if any type is
-// unknown.
+// unknown, or if there are more than maxColumns.
 func layoutOf(kinds, parameters []byte) (layout []storage) {
 	f := &fields{binreader.At(parameters)}
 	for _, kind := range kinds {
@@ -70,7 +70,7 @@ func storageOf(kind byte, f *fields) storage {
 			s.kind, s.size = byte(actual), length
 		case typeChar:
 			s.prefix = 1
-		default: // the type byte holds the length's upper bits
+		default: // a CHAR of more than 255 bytes, whose type byte also holds the length's upper bits
 			s.prefix = 2
 		}
 	}
