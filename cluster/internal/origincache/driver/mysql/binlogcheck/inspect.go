@@ -16,12 +16,14 @@ import (
 // changes.
 type Description struct {
 	Watches     map[binlog.Name][]binlog.Watch // as in binlog.Tables
-	Fingerprint string                         // changes whenever a table, view or function is redefined
-	Views       string                         // the definitions of those views
-	Err         error                          // why the binlog omits some of the origin's changes
+	Fingerprint string                         // changes if a table, view or function in use is redefined
+	Views       string                         // the definitions of the views that the origin's query reads
+	Err         error                          // why some of the origin's changes cannot be followed
 	Spelling    keyvariants.Rule
 
-	unwatchedParents bool // foreign keys cascade into the origin's tables, and the binlog includes those rows
+	// unwatchedParents means that foreign keys cascade into the origin's tables, but that the parent tables are not
+	// watched, because this server logs cascaded rows.
+	unwatchedParents bool
 }
 
 // Inspector inspects the origins of one database.
@@ -40,7 +42,7 @@ type inspection struct {
 	Description
 	originIndex int
 	tables      map[binlog.Name]table
-	read        map[binlog.Name]bool // the names that the query may read
+	read        map[binlog.Name]bool // names in the settings, and those that findOmissions has checked
 
 	functions  map[string][][]string // see functionsOf
 	harmless   map[binlog.Name]bool  // see isHarmless
@@ -126,7 +128,8 @@ func (in *inspection) table(name binlog.Name) table {
 	return t
 }
 
-// watch adds a watch on columns. If any of them fails check, every row affects all keys.
+// watch adds a watch on the named columns. If one is missing or the check function rejects it, watch records an error,
+// and the watch has no columns.
 func (in *inspection) watch(t table, w binlog.Watch, columns []string, check func(*column) error) {
 	found, err := t.find(columns, check)
 	in.refuse(err)
@@ -181,7 +184,7 @@ func (in *inspection) value(query string, name binlog.Name) string {
 	return rows[0][0]
 }
 
-// CheckLookup returns an error unless a dependency's query returns stars columns, one per wildcard, whose values can be
+// CheckLookup returns an error unless a dependency's query returns one column per wildcard, with values that can be
 // mapped to keys. It reads no rows.
 func (ask Ask) CheckLookup(query string, stars int) error {
 	types, err := ask.resultTypes(query, stars)

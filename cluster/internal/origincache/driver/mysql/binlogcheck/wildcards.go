@@ -47,8 +47,8 @@ func (c *column) keyType() keyType {
 // resultTypes describes the wildcard values that a dependency's query returns. It reads no rows.
 func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error) {
 	const (
-		// No function returns a value's type. But COALESCE converts the 32 zeros to the column's type, and only UUID
-		// adds dashes.
+		// probe detects a UUID column, since no SQL function returns a value's type. COALESCE converts the 32 zeros to
+		// the column's type, and only a UUID is then formatted with dashes.
 		probe     = "CONCAT(COALESCE(MAX(star#), REPEAT('0', 32)))"
 		ofAColumn = "2" // coercibility of a string column; numbers and dates differ
 	)
@@ -71,8 +71,9 @@ func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error)
 	return types, nil
 }
 
-// keyTypes describes the wildcard values that a dependency produces. A query without tables only converts the
-// dependency's columns, so their types apply, except that binary values become the key's text.
+// keyTypes describes the wildcard values that a dependency produces. If its query reads no table and has one parameter
+// per wildcard, it is assumed to only convert the dependency's columns. Their types then apply, except that a binary
+// column counts as converted to text.
 func (in *inspection) keyTypes(d config.Dependency, stars int) (types []keyType, err error) {
 	if d.Query != "" && (sources(d.Query, "") != nil || len(d.Columns) != stars) {
 		return in.Ask.resultTypes(withNulls(d.Query), stars)
@@ -194,8 +195,8 @@ func (w words) calls(i int) bool {
 	return i > 0 && !noFunction.MatchString(w[i-1]) || i > 1 && w[i-2] == "."
 }
 
-// Uses counts the uses of the parameter for wildcard index star. If lists is set, a use before IN counts twice, because
-// the list's values may have different types.
+// Uses counts how often query uses the parameter for the wildcard with the given index. If lists is true, a use before
+// IN counts twice, because the list's values may have different types.
 func Uses(query string, star int, lists bool) (n int) {
 	w, name := split(query), fmt.Sprint("$", star+1)
 	for i := range w {
