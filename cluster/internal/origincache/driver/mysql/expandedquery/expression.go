@@ -41,7 +41,8 @@ func (s *scope) addCondition(n *autodepends.Node, p phrase) {
 	}
 }
 
-// equate records an equality. A parameter takes the type of the other side.
+// equate records an equality. A parameter takes the kind of the other side if that kind can be mapped to keys. A
+// decoded parameter (see decoded) only takes a binary kind.
 func (s *scope) equate(n *autodepends.Node, a, b autodepends.Term) {
 	if b.Param > 0 {
 		a, b = b, a
@@ -110,7 +111,7 @@ func (s *scope) named(alias string) []source {
 	return slices.DeleteFunc(slices.Clone(s.sources), func(q source) bool { return !strings.EqualFold(q.alias, alias) })
 }
 
-// term translates an expression.
+// term translates a column or a parameter. For any other expression, it returns the zero Term.
 func (s *scope) term(p phrase) autodepends.Term {
 	switch p = p.bare(); {
 	case p.matches("@", ""):

@@ -75,7 +75,8 @@ func IsBuiltIn(word string) bool {
 // literal matches a quoted name, a string, a number, a character set introducer or an operator symbol.
 var literal = regexp.MustCompile(`^([\x60'"\d_]|[-+*/%=<>!&|^~(,.@]$)`)
 
-// knows reports whether p[i] is known to be harmless. Function names are left to the caller.
+// knows reports whether p[i] is known to be harmless. It accepts any function name, because the caller of Translate
+// checks those.
 func (t *translation) knows(p phrase, i int) bool {
 	word, after := p[i], p.at(i+1)
 	return literal.MatchString(word.word) || word.is(keywords...) || after.is("(") ||

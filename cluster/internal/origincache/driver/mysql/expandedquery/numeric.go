@@ -41,8 +41,8 @@ func (s *scope) boundBy(p phrase) (params []int) {
 	return params
 }
 
-// numericParams returns the parameters in bound (see boundBy), plus those that the query compares only with numbers or
-// times.
+// numericParams returns the given parameters, which the WHERE clause requires to equal a number or a time, plus those
+// that the query compares only with numbers or times.
 func (t *translation) numericParams(words []string, bound []int) []int {
 	others := map[int]int{} // per parameter, the uses that are not such a comparison
 	for _, word := range words {

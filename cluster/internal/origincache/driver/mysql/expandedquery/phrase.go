@@ -17,7 +17,7 @@ type item struct {
 	inner phrase
 }
 
-// nest groups words into a phrase. It returns nil if the parentheses don't match.
+// nest groups words into a phrase. It returns nil if a group is not closed, or if the nesting exceeds maxDepth.
 func nest(words []string) phrase {
 	open := phrase{{}}
 	for i, word := range words {

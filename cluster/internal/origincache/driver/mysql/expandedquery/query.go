@@ -71,7 +71,7 @@ type source struct {
 	alias   string
 	columns []string
 	parts   []source // a query's own sources, if the server may merge it into another query
-	bound   []int    // see boundBy
+	bound   []int    // parameters that WHERE requires to equal a numeric or time column
 }
 
 // Translate translates the subquery in words, which must be "select ... from (subquery) ...". numeric lists the
