@@ -160,15 +160,15 @@ func (c *change) inserts() bool {
 	return !deletes(c.write) && (!c.write.Partial || slices.ContainsFunc(c.cells, assigned))
 }
 
-// sparesGuessedDeadline reports whether the write leaves the expiration column alone only because the expires option
-// doesn't name it.
+// sparesGuessedDeadline reports whether the write leaves a guessed expiration column unchanged, although it doesn't ask
+// to keep the TTL. The column is guessed if the expires option is not set.
 func (c *change) sparesGuessedDeadline() bool {
 	d := c.old.deadline
 	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
 }
 
 // replacesExpired reports whether the row has expired and the write starts a new value, so that the columns it doesn't
-// assign must be reset to their defaults.
+// assign must be reset to their defaults. A guessed expiration column only counts if the write sets a TTL.
 func (c *change) replacesExpired() bool {
 	d := c.old.deadline
 	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
@@ -205,8 +205,9 @@ func (c *change) request() Request {
 	return r
 }
 
-// differs reports whether the cache must hold the stored row instead of the written value. A JSON object stays as
-// written, unless the server changed one of its members, or the row has its own expiration time.
+// differs reports whether the cache must hold the stored row instead of the written value. That is always so for a
+// hash, unless the write deletes the row. A JSON object stays as written, unless the server changed one of its members,
+// or the row has its own expiration time.
 func (c *change) differs(stored row) bool {
 	if deletes(c.write) || c.hashes() || len(stored.values) != len(c.cells) {
 		return !deletes(c.write)

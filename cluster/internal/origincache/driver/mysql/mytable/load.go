@@ -14,7 +14,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// Get returns the request that loads a key, whose wildcard values are stars. For a user's query, it allows one extra
+// Get returns the request that loads the key with the given wildcard values. For a user's query, it allows one extra
 // row, to detect that there are too many.
 func (m *Mapping) Get(stars [][]byte) Request {
 	if m.table != "" {
@@ -40,8 +40,8 @@ func (m *Mapping) buildGets() {
 // HasTable reports whether the origin has the table option.
 func (m *Mapping) HasTable() bool { return m.table != "" }
 
-// GetAll is like Get for several keys of a table. stars holds the wildcard values of each key in turn. Found picks each
-// key's row from the result.
+// GetAll is like Get for several keys of a table. It takes the wildcard values of all the keys, concatenated. Found
+// picks each key's row from the result.
 func (m *Mapping) GetAll(stars [][]byte) Request {
 	size := bits.Len(uint(len(stars)/len(m.stars) - 1))
 	for len(stars) < len(m.stars)<<size {
