@@ -18,8 +18,8 @@ import (
 // reflect an ALTER TABLE immediately.
 type Mapping struct {
 	Presets []string // columns with a nonzero default; see sqlrows.IsPreset
-	// Repeated holds the indexes of the wildcards that the user's query uses more than once, perhaps both as a number
-	// and as a string.
+	// Repeated holds the indexes of the wildcards that the user's query may use both as a number and as a string. The
+	// caller sets it before it calls Recheck.
 	Repeated []int
 
 	settings *config.Origin
@@ -34,8 +34,8 @@ type Mapping struct {
 	enumerated bool // the primary key has an ENUM or SET, which sorts differently than it compares
 }
 
-// OfQuery returns the Mapping for the get option. stars holds the wildcards' columns according to the dependencies, or
-// is nil.
+// OfQuery returns the Mapping for the get option. wildcards describes the column that each wildcard's values come from
+// (see the depends option), or is nil if that is unknown.
 func OfQuery(settings *config.Origin, stars []mywire.Column) *Mapping {
 	return &Mapping{settings: settings, get: settings.Get, stars: stars}
 }
@@ -106,8 +106,8 @@ func (m *Mapping) describe(run Session, schema, name string) (key []string, err 
 	return key, nil
 }
 
-// compare returns an SQL condition that compares the first n key columns with parameters, numbered from before+1. The
-// nth column uses the operator last, and the others use "=".
+// compare returns an SQL condition that compares the first n key columns with parameters, numbered from offset+1. The
+// nth column uses the operator lastOp, and the others use "=".
 func (m *Mapping) compare(before, n int, last string) string {
 	all := make([]string, n)
 	for i := range all {
@@ -120,8 +120,9 @@ func (m *Mapping) compare(before, n int, last string) string {
 	return strings.Join(all, " AND ")
 }
 
-// MayExist reports whether a key's wildcard values are spelled as the server would format them. Other spellings count
-// as missing keys, because a change to the row would not invalidate them.
+// MayExist reports whether stars, the values of a key's wildcards, are spelled as the server would format them. Other
+// spellings count as missing keys, because a change to the row would not invalidate them. With a user's query, so does
+// text that ends with a space.
 func (m *Mapping) MayExist(stars [][]byte) bool {
 	for i := range m.stars {
 		padded := m.table == "" && m.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))

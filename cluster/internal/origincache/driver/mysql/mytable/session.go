@@ -1,5 +1,5 @@
-// Package mytable converts MySQL and MariaDB rows to values, and writes to SQL statements. A [Mapping] runs its
-// statements through a [Session], so the package has no socket or clock. Keys and values are always passed as
+// Package mytable converts MySQL and MariaDB rows into cache values, and cache writes into SQL statements. A [Mapping]
+// runs its statements through a [Session], so the package has no socket or clock. Keys and values are always passed as
 // parameters.
 package mytable
 
@@ -14,7 +14,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// Request is a statement with the parameters $1, $2, ... Its result is limited to MaxRows, unless that is 0.
+// Request is a statement with the parameters $1, $2, ... Its result is cut off after MaxRows rows, unless MaxRows is 0.
 type Request struct {
 	SQL     string
 	Args    [][]byte
@@ -46,7 +46,7 @@ const (
 )
 
 var (
-	// Errors about disks, memory, locks, timeouts and lost sessions.
+	// Errors that mean the server can't work right now, such as a full disk, a lock timeout or a lost session.
 	outages = []int{3, 1021, 1026, 1030, 1037, 1038, 1041, 1114, 1180, 1197, 1205, 1226, 1461, 1615, 3024, 4031}
 	// Errors for a parameter that is invalid for its column's type or character set.
 	invalidValues = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
@@ -65,14 +65,14 @@ var setupAdvice = map[int]string{
 	1665:        "set binlog_format to ROW or MIXED",
 }
 
-// ReadOnly reports whether the server rejected a write because it is not the primary.
+// ReadOnly reports whether err means that the server is read-only, as a replica is.
 func ReadOnly(err error) bool { return mywire.HasCode(err, readOnly...) }
 
-// Outdated reports whether err may mean that ALTER TABLE has outdated a Mapping.
+// Outdated reports whether err may mean that a Mapping no longer matches its table, as after ALTER TABLE.
 func Outdated(err error) bool { return mywire.HasCode(err, noSuchColumn) }
 
-// Classify converts a server error to origin.Unreadable if it is about the setup, or to origin.Refused if it is about
-// one key. It returns outages and all other errors unchanged.
+// Classify converts a server error to origin.Unreadable if it is about the database's setup, and otherwise to
+// origin.Refused. It returns outages, and errors that didn't come from the server, unchanged.
 func Classify(err error) error {
 	e, ok := errors.AsType[*mywire.Error](err)
 	if !ok {

@@ -23,8 +23,9 @@ const (
 	movePosition  = "UPDATE duva_position SET seq = $2 WHERE outbox = $1"
 )
 
-// We turn off autocommit instead of using BEGIN. A deadlock ends the transaction, and after BEGIN the rest of the
-// pipeline would then be committed statement by statement. The timeouts release the locks of a frozen node.
+// We turn off autocommit instead of using BEGIN. A deadlock ends the transaction, and with autocommit on, the rest of
+// the pipeline would then be committed statement by statement. The timeouts make the server release the locks of a
+// frozen node.
 const (
 	enterTransactions = "SET autocommit = 0, wait_timeout = %d, innodb_lock_wait_timeout = %[1]d"
 	leaveTransactions = "SET autocommit = 1, wait_timeout = DEFAULT"
@@ -45,7 +46,7 @@ type Store struct {
 
 	Refused int // after an error, the index of the write that caused it, or -1
 
-	differing map[string]bool          // keys whose rows differ from the written value
+	differing map[string]bool          // keys whose rows may differ from the written value
 	stored    map[string]mywire.Result // the last result of Get, by key
 	queued    []step                   // at most three per write
 }
@@ -238,8 +239,8 @@ func (s *Store) writeRows(group []int) error {
 	return nil
 }
 
-// writeOwn runs the user's set and del statements. It checks their warnings, because MariaDB's DELETE only warns when
-// it coerces 42x to 42.
+// writeWithUserSQL runs the user's set and del statements. It checks their warnings, because MariaDB's DELETE only
+// warns when it coerces a key such as "42x" to 42.
 func (s *Store) writeOwn(group []int) error {
 	var requests []Request
 	for _, i := range group {

@@ -15,12 +15,12 @@ var showWarnings = Request{SQL: "SHOW WARNINGS"}
 // limits maps each warning that a value was truncated, or replaced with NULL, to the setting responsible.
 var limits = map[int]string{1260: "group_concat_max_len", 1301: "max_allowed_packet"}
 
-// Doubts reports whether the user's query raised warnings. It may then have matched a row by only part of a wildcard
-// value (42x matches 42), or returned a truncated value.
+// NeedsRecheck reports whether the user's query raised warnings. It may then have matched a row by only part of a
+// wildcard value ("42x" matches 42), or returned a truncated value.
 func (m *Mapping) Doubts(result mywire.Result) bool { return m.table == "" && result.Warnings > 0 }
 
-// Settle reruns a query for which Doubts was true, and reads its warnings. It returns an error if one of them makes the
-// result wrong.
+// Recheck reruns a query for which NeedsRecheck was true, and reads its warnings. It returns an error if one of them
+// makes the result wrong.
 func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	results, err := run(m.Get(stars), showWarnings)
 	if err != nil {
@@ -29,9 +29,12 @@ func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	return results[0], m.checkWarnings(results[0], results[1], stars, false)
 }
 
-// checkWarnings returns an error for the first warning that a wildcard value or a result was truncated. If a wildcard
-// may be any string, truncating it is allowed in a read, because the key then simply holds what the SQL returns. It is
-// an error in a write, which would change another key's row.
+// checkWarnings returns an error if a warning says that the result was truncated, or that the server used only part of
+// a wildcard value.
+//
+// The second kind is ignored if the wildcards' types are known, because MayExist has then checked their values. If a
+// wildcard may be any string, it is ignored only in a read, where the key simply holds what the SQL returns. A write
+// would change another key's row.
 func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
