@@ -104,7 +104,7 @@ func (c *Column) value(f *fields) []byte {
 	case typeBit:
 		return strconv.AppendUint(nil, binreader.BigEndian(text), 10)
 	case typeDecimal:
-		for len(text) > 1 && text[0] == '0' && text[1] != '.' { // ZEROFILL
+		for len(text) > 1 && text[0] == '0' && text[1] != '.' { // strip ZEROFILL padding
 			text = text[1:]
 		}
 	case typeDate, typeDateTime, typeTimestamp:
@@ -127,7 +127,7 @@ func (c *Column) appendClock(out []byte, days uint64, f *fields) []byte {
 	return fmt.Appendf(out, ".%06d", f.Little(4))[:len(out)+1+int(min(c.decimals, 6))]
 }
 
-// formatFloat returns the shortest text that parses back to x.
+// formatFloat formats x with the fewest digits that parse back to it.
 func formatFloat(x float64, bits int) []byte {
 	if size := math.Abs(x); 1e-4 <= size && size < 1e15 {
 		return strconv.AppendFloat(nil, x, 'f', -1, bits)

@@ -15,7 +15,7 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// Capabilities.
+// Capability flags for the handshake.
 const (
 	foundRows        = 1 << 1 // UPDATE reports the rows matched, rather than the rows changed
 	withDatabase     = 1 << 3

@@ -90,7 +90,7 @@ func HasCode(err error, codes ...int) bool {
 	return ok && slices.Contains(codes, e.Code)
 }
 
-// ParseError returns the *Error in a packet, or nil if the packet is of another kind.
+// ParseError returns the *Error in a packet, or nil if the packet is of another kind. An empty packet is malformed.
 func ParseError(payload []byte) error {
 	f := fields{binreader.At(payload)}
 	if f.Little(1) != markError {

@@ -38,8 +38,8 @@ func (r *Reader) next() (fields, error) {
 	return fields{binreader.At(payload)}, ParseError(payload)
 }
 
-// Statement reads the reply to Prepare. order comes from Rewrite. If the SQL has other placeholders too, Statement
-// returns both the statement and an *Error, so that the caller can close the statement.
+// Statement reads the reply to Prepare. The order argument comes from Rewrite. If the user's SQL has ? placeholders of
+// its own, Statement returns both the statement and an *Error, so that the caller can close the statement.
 func (r *Reader) Statement(order []int) (*Statement, error) {
 	f, err := r.next()
 	mark, id, columns, parameters := f.Little(1), f.Little(4), f.Little(2), f.Little(2)
@@ -59,7 +59,8 @@ func (r *Reader) Statement(order []int) (*Statement, error) {
 	return s, err
 }
 
-// columns reads n column definitions. Every result repeats them, so it reuses expected if none has changed.
+// columns reads n column definitions. Every result repeats them, so if they match the expected ones, it returns that
+// slice instead of decoding them again.
 func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 	if n == 0 {
 		return nil, nil

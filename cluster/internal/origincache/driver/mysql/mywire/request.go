@@ -21,7 +21,7 @@ func Quit() []byte { return []byte{commandQuit} }
 // Query returns the command that runs a statement without parameters.
 func Query(sql string) []byte { return append([]byte{commandQuery}, sql...) }
 
-// Prepare returns the command that prepares the result of Rewrite.
+// Prepare returns the command that prepares a statement. sql must come from Rewrite.
 func Prepare(sql string) []byte { return append([]byte{commandPrepare}, sql...) }
 
 // LineComment is a regular expression for a single-line comment. Two dashes only start one if a space or a control
@@ -67,7 +67,7 @@ func (s *Statement) AppendExecute(out []byte, args [][]byte) []byte {
 	p = append(p, 0, 1, 0, 0, 0) // no cursor, and one iteration
 	nulls := len(p)
 	if len(s.order) > 0 {
-		p = append(append(p, make([]byte, (len(s.order)+7)/8)...), 1) // the types follow
+		p = append(append(p, make([]byte, (len(s.order)+7)/8)...), 1) // the NULL bitmap, and a flag that types follow
 	}
 	for _, at := range s.order {
 		kind := byte(typeVarString)

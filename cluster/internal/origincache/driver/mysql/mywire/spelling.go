@@ -12,8 +12,9 @@ var (
 	date          = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 )
 
-// Spells reports whether text is how the server would format some value of this column. The server also accepts other
-// spellings, such as 042 and 42x for 42. Collations and floating-point numbers are left to the caller.
+// Spells reports whether text has the form in which the server prints this column's values. The server also accepts
+// other spellings, such as 042 and 42x for 42. Only integers, BIT, DECIMAL, DATE, DATETIME and TIMESTAMP are checked.
+// For other types, any UTF-8 passes, and for a binary column, any bytes.
 func (c *Column) Spells(text []byte) bool {
 	whole, fraction, hasPoint := bytes.Cut(text, []byte("."))
 	hasDecimals := func(n byte) bool {
@@ -32,7 +33,7 @@ func (c *Column) Spells(text []byte) bool {
 	return c.Kind == Binary || utf8.Valid(text)
 }
 
-// IsString reports whether the column holds text or bytes, as opposed to values that the server parses from strings.
+// IsString reports whether the column's Kind is Text or Binary. That includes TIME columns.
 func (c *Column) IsString() bool { return c.Kind == Text || c.Kind == Binary }
 
 // SpellsLike reports whether c and d format equal numbers or times identically.
