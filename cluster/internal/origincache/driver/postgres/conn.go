@@ -44,7 +44,7 @@ func source(o *driver.Origin) pgwire.Source {
 	s := &o.Settings
 	name := strconv.Itoa(o.Index)
 	canonical := slices.ContainsFunc(o.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
-	if canonical { // derived dependencies can change, so a connection may prepare both forms
+	if canonical { // derived dependencies can change, so one connection may need a name for each form
 		name += "c"
 	}
 	return pgwire.Source{
@@ -101,7 +101,7 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 		l.Keys = append(l.Keys, b.Key)
 	}
 	n := 0
-	var doubtful []int // indexes into batch
+	var doubtful []int // loads whose answers may be due to stale parameter types, as indexes into batch
 	err = c.talk(l, func() time.Time {
 		for ; n < len(l.Answers); n++ {
 			if a := l.Answers[n]; ready.doubts(batch[n], a, l.Failed) {
@@ -148,7 +148,8 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	err = c.run(talk, s.Deadline)
 	c.Used = c.Used || err == nil
-	// Only the user's set and del statements need this check. For a table, pgwire.Stores checks the types itself.
+	// The user's set and del statements may have failed because of stale parameter types. For a table, pgwire.Stores
+	// checks the types itself.
 	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil {
 		if err := c.checkTypes(ready, s.Deadline); err != nil {
 			return err
@@ -157,7 +158,7 @@ func (c *conn) Store(s *driver.Store) error {
 	if err == nil && talk.ReadOnly { // after a failover, new connections reach another server
 		s.Origin.ReplaceConnections()
 	}
-	// Leave s.Sent as it is: only an earlier attempt may have stored the writes.
+	// This attempt stored nothing, so don't set s.Sent. An earlier attempt may already have set it.
 	if err == nil && origin.IsUnwritable(talk.Err) {
 		driver.Fail(nil, []*driver.Store{s}, talk.Err)
 		return nil
@@ -172,8 +173,8 @@ func (c *conn) Store(s *driver.Store) error {
 	return err
 }
 
-// talk runs a request-response exchange. It calls deadline at the start and after each piece of input, to get the
-// deadline for the next read.
+// talk runs a request-response exchange. It calls the deadline function at the start and after each piece of input, so
+// the caller can process partial results and move the deadline.
 func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
 	c.Out = t.Begin(c.Out[:0])
 	for {
@@ -226,9 +227,9 @@ func (c *conn) cancel(ctx context.Context) (alive bool) {
 	return true
 }
 
-// readBack sets Write.Row for the stored writes whose rows differ from the written value. It loads them after the
-// commit, because the replies within a transaction must stay small; see pgwire.Stores. The writes remain stored even if
-// this fails.
+// readBack sets Write.Row for the stored writes that have Write.Differs set. It loads their rows after the commit,
+// because the replies within a transaction must stay small; see pgwire.Stores. The writes remain stored even if this
+// fails.
 func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 	loads, places := &pgwire.Loads{Statements: ready}, map[string]int{}
 	for i := range s.Writes {

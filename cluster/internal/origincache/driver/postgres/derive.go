@@ -22,7 +22,7 @@ type derivation struct {
 
 	path          string // the search_path
 	oids, calls   string // the arguments for querytree.VersionQuery
-	tables, procs string // the two parts of VersionQuery's result
+	tables, procs string // the versions of those relations and functions
 }
 
 // followed returns o's followed tables, indexed by changes.Change.Source. With the table option, there is a single

@@ -50,7 +50,7 @@ type endpoint struct {
 	network, address string
 }
 
-// finalError means that a server rejected the login. No further hosts are tried.
+// finalError is a login error, such as a wrong or missing password, after which no further hosts are tried.
 type finalError struct{ error }
 
 func (f finalError) Unwrap() error { return f.error }
@@ -250,8 +250,8 @@ func inHome(name string) string {
 	return filepath.Join(home, name)
 }
 
-// readPasswords returns the contents of the password file, or "" if there is none. If the file exists but can't be
-// used, ignored says why.
+// readPasswords returns the contents of the password file, or "" if there is none. It returns an error if the file
+// exists but can't be used.
 func readPasswords(name string) (text string, ignored error) {
 	name = cmp.Or(name, inHome(".pgpass"))
 	info, err := os.Stat(name)

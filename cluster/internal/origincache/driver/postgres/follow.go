@@ -41,9 +41,12 @@ func (c *conn) Examine(o *driver.Origin) error {
 func (c *conn) examineSource(o *driver.Origin) error {
 	m := newMonitor(c)
 	err := m.checkServer(o)
-	if err == nil || !c.pooled { // a pooler would leak the search_path into the application's transactions
+	// Unless checkServer passed, a pooler may share this session, and would leak our search_path into the application's
+	// transactions.
+	if err == nil || !c.pooled {
 		err = cmp.Or(err, m.adoptPath(o))
-		defer m.setPath(m.ownPath) // restore it for the next origin, whose check notices any failure
+		// Restore the path for the next origin. If that fails, the next origin's check reports it.
+		defer m.setPath(m.ownPath)
 	}
 	m.examineDepends(o)
 	if err == nil {

@@ -86,8 +86,8 @@ func (m *monitor) suitableServer() (*catalog.Server, error) {
 	return &server, err
 }
 
-// checkSenders returns an error if our stream would deprive a standby of a WAL sender or slot. slot names the stream's
-// slot, or is "" if the stream has yet to start.
+// checkSenders returns an error if our stream would take a WAL sender or slot that another replication client needs.
+// slot names the stream's slot, or is "" if the stream has yet to start.
 func (m *monitor) checkSenders(slot string) error {
 	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
 	if err != nil {
@@ -176,8 +176,10 @@ func (s *logSource) checkSlot() error {
 	return cmp.Or(err, server.CheckSlot(), s.checkSenders(s.slot))
 }
 
-// Guard implements driver.Source. It only confirms a position that was received before it read the server's settings.
-// So no commit can mistake the confirmation for a synchronous standby's, even right after those settings change.
+// Guard implements driver.Source. It runs checkSlot, and then confirms the position that had been received before the
+// check. The check fails if the server counts us as a synchronous standby, so this order ensures that we never
+// acknowledge a commit in that role, even right after the server's settings change.
+//
 // Nothing else writes to the stream, so the server drops the slot if Guard stops running.
 func (s *logSource) Guard() error {
 	position := s.received.Load()

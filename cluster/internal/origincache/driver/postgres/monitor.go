@@ -14,8 +14,8 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// monitorSettings keep a monitor's statements from waiting for a standby or a migration, and from being replanned on
-// every run.
+// monitorSettings keep a monitor's statements from waiting for a standby, from waiting long for a migration's locks,
+// and from being replanned on every run.
 const monitorSettings = `SELECT set_config(name, value, false) FROM (VALUES ('synchronous_commit', 'local'),
 ('lock_timeout', '1s'), ('jit', 'off'), ('plan_cache_mode', 'force_generic_plan')) v (name, value)`
 
@@ -24,7 +24,7 @@ const monitorSettings = `SELECT set_config(name, value, false) FROM (VALUES ('sy
 type monitor struct {
 	conn   *conn
 	broken error             // the connection's failure; all later statements return it
-	names  map[string]string // prepared statement names by SQL, which is always constant text
+	names  map[string]string // prepared statement names by SQL; bounded, because the SQL is constant
 
 	primary *driver.Primary // nil unless the monitor belongs to a driver.Source
 
@@ -110,8 +110,8 @@ func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 	return prepare.Statements, cmp.Or(err, prepare.Err)
 }
 
-// inspect returns o's status. It runs query for each table to compute a fingerprint of its definition, and calls
-// diagnose only if something changed or the previous inspection failed.
+// inspect returns o's status. It runs the given query for each table to compute a fingerprint of its definition, and
+// calls diagnose only if something changed or the previous inspection failed.
 func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
 	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}

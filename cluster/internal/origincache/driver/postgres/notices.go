@@ -25,15 +25,16 @@ const (
 	// channels.
 	syncChannel = pgwire.Channel + "_sync"
 
-	// originChannel reports that any key of one origin may have changed. It carries "(" and then ")", each with the CRC
-	// of the origin's pattern. An empty notification on pgwire.Channel normally invalidates all origins, but is ignored
-	// between the two.
+	// originChannel reports that any key of one origin may have changed. A trigger sends "(" and then ")" on it, each
+	// followed by the CRC of the origin's pattern. Between the two, it sends an empty notification on pgwire.Channel
+	// for older releases. That would invalidate all origins, so we ignore it there.
 	originChannel = pgwire.Channel + "_line"
 )
 
 // noticeSource is the driver.Source for LISTEN/NOTIFY. The notifications come from triggers, or from the application.
 //
-// It uses a single connection. Read consumes all input, and forwards the replies to the monitor's statements.
+// It shares one connection with its monitor. Read consumes all input, and passes the monitor its replies through a
+// pipe.
 type noticeSource struct {
 	*monitor
 	fingerprint string                   // see catalog.Fingerprint
@@ -94,8 +95,8 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	return f.RelayFrom(primary, s)
 }
 
-// Read implements driver.Source. more is always true, because the monitor may be waiting for a reply, so the caller
-// must not pause.
+// Read implements driver.Source. It always returns true for "more", because the caller must not pause while the monitor
+// may be waiting for a reply.
 func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 	var answers []byte
 	_, err = driver.ReadStream(s.socket, func(in []byte) (used int, err error) {
@@ -145,7 +146,9 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 		for _, o := range s.origins {
 			if string(text) == fmt.Sprintf("(%08x", crc32.ChecksumIEEE([]byte(o.Settings.Pattern))) {
 				commit.Add(changes.Change{Origin: o.Index})
-				commit.Doubt = true // inspect now, so that the same TRUNCATE isn't reported again later
+				// A TRUNCATE also changes the table's fingerprint. Inspect now, so that it doesn't invalidate all keys
+				// a second time later.
+				commit.Doubt = true
 			}
 		}
 	case pgtrigger.PartChannel:
@@ -174,7 +177,8 @@ func (s *noticeSource) addPart(oid string) bool {
 	return true
 }
 
-// addKey adds a changed key for each origin whose pattern matches it. The empty key stands for all keys.
+// addKey adds a changed key for each origin whose pattern matches it. The empty key stands for all keys of all origins,
+// except as described at originChannel.
 func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
 	for i, o := range s.origins {
 		switch _, fits := s.patterns[i].Match(nil, key); {

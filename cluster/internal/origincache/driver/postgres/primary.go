@@ -8,7 +8,8 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// demoted is an SQL condition that is true if the whole server is read-only, rather than just our role.
+// demoted is an SQL condition that is true if the server's configuration file makes transactions read-only by default.
+// A setting for our role or database doesn't count.
 const demoted = `CASE WHEN current_setting('default_transaction_read_only')::bool THEN (
 SELECT source = 'configuration file' FROM pg_settings WHERE name = 'default_transaction_read_only') ELSE false END`
 
@@ -22,7 +23,8 @@ type lineage struct {
 	Timeline int    // increases with each promotion
 }
 
-// excludes reports whether standby replays the WAL of an unrelated server, or of this server's successor.
+// excludes reports whether standby is known to replay the WAL of an unrelated server, or of a server that was promoted
+// after this one.
 func (l lineage) excludes(standby lineage) bool {
 	return l.System != "" && standby.System != "" && (standby.System != l.System || standby.Timeline > l.Timeline)
 }

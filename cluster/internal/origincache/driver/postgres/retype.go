@@ -10,7 +10,8 @@ import (
 )
 
 // maxTypesAge is how long a statement's parameter types are trusted. After that, they are rechecked before an empty
-// result is accepted, because a few stale types, such as date for timestamp, alter a key without causing an error.
+// result is accepted, because a stale type doesn't always cause an error. For example, if a date column becomes a
+// timestamp, the old type silently drops the time from the key.
 const maxTypesAge = 10 * time.Second
 
 // errRetyped makes the pool close the connection, and retry its work on a new one.
@@ -24,8 +25,8 @@ type prepared struct {
 	checked time.Time // the types were still right at this time
 }
 
-// doubts reports whether stale parameter types may explain a miss or a refusal. failed means that the server sent an
-// error.
+// mayBeStale reports whether stale parameter types may explain a miss or a refusal. The failed argument means that the
+// server sent an error for some key in the batch.
 func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool {
 	if a.Found.Exists || a.Err != nil && !errors.As(a.Err, new(origin.Refused)) {
 		return false
@@ -34,7 +35,7 @@ func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool 
 	return failed && age > 0 || age > maxTypesAge
 }
 
-// checkTypes returns errRetyped if preparing the statements now would give them different parameter types.
+// checkTypes returns errRetyped if preparing the statements now would fail, or give them different parameter types.
 func (c *conn) checkTypes(p *prepared, deadline time.Time) error {
 	began, again := time.Now(), &pgwire.Prepare{Source: p.source}
 	again.Source.Pooled = true // don't leave them prepared on the server

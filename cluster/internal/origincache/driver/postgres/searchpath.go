@@ -21,7 +21,8 @@ const sessionQuery = `SELECT json_build_object(
 'Defaults', ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)::text,
 'Reloaded', pg_conf_load_time())`
 
-// session holds a session's search_path, and versions of the defaults that a new session would take it from.
+// session holds a session's search_path. Its other fields change whenever the default for new sessions may have
+// changed.
 type session struct {
 	Path string
 	// Defaults changes with ALTER ROLE and ALTER DATABASE. A standby has the same value once it has replayed them.
@@ -31,12 +32,12 @@ type session struct {
 
 // loadSession is what a monitor knows about the sessions that load from one URL.
 type loadSession struct {
-	session           // except for Reloaded, which is the monitor's own value
+	session           // as last read from such a session, but Reloaded is the monitor's value at that time
 	err     error     // error from the last attempt to query such a session
 	retry   time.Time // earliest next attempt after an error
 }
 
-// askLoader calls ask on a new session like those that load o's keys.
+// askLoader opens a new session like those that load o's keys, and calls the given function on it.
 func askLoader[T any](o *driver.Origin, ask func(*monitor) (T, error)) (result T, err error) {
 	loader, err := o.Dial()
 	if err != nil {
@@ -52,7 +53,7 @@ func (m *monitor) adoptPath(o *driver.Origin) error {
 	if err != nil {
 		return err
 	}
-	if m.path = ours.Path; len(m.loaders) == 0 { // the monitor is itself a fresh session for its own URL
+	if m.path = ours.Path; len(m.loaders) == 0 { // first call: the monitor's own session shows the path for its URL
 		m.ownPath, m.loaders[cmp.Or(o.Settings.FollowURL, o.Settings.URL)] = ours.Path, &loadSession{session: ours}
 	}
 	theirs := cmp.Or(m.loaders[o.Settings.URL], new(loadSession))
@@ -87,7 +88,7 @@ func (m *monitor) setPath(path string) (err error) {
 }
 
 // namesakesQuery lists other relations that have the same name as one of the relations $1 or $2, in a schema that may
-// be on the search_path $3. A schema's xmin changes with its privileges.
+// be on the search_path $3. It includes the schema's xmin, so that the result changes with the schema's privileges.
 const namesakesQuery = `SELECT string_agg(concat(o.oid, ' ', n.xmin, ' ', $3::text), ',' ORDER BY o.oid)
 FROM pg_class c JOIN pg_class o USING (relname) JOIN pg_namespace n ON n.oid = o.relnamespace
 WHERE c.oid = ANY (nullif($1, '')::oid[] || to_regclass(nullif($2, ''))::oid) AND o.oid <> c.oid

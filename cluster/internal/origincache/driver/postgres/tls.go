@@ -39,7 +39,8 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 	}
 	cfg.NextProtos = []string{"postgresql"}
 	presented := false
-	if own := cfg.Certificates; own != nil { // crypto/tls would withhold it unless the server lists its issuer
+	// By default, crypto/tls withholds the client certificate unless the server lists its issuer.
+	if own := cfg.Certificates; own != nil {
 		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			presented = true
 			return &own[0], nil

@@ -57,8 +57,9 @@ func (m *monitor) checkWatches(o *driver.Origin) error {
 	return nil
 }
 
-// fitTriggers falls back to an all-keys dependency for any table that only has the all-keys trigger installed. This
-// keeps an origin followed when a new release or a migration makes its derived dependencies more precise.
+// fitTriggers adapts o's derived dependencies to the installed triggers. If a table only has the trigger without
+// columns, it gets a dependency without columns, so that each change invalidates all keys. This keeps an origin
+// followed when a new release or a migration makes its derived dependencies more precise.
 func (m *monitor) fitTriggers(o *driver.Origin) error {
 	d, ok := m.derivations[o]
 	if !ok || !d.Derived {
@@ -86,7 +87,7 @@ func (m *monitor) fitTriggers(o *driver.Origin) error {
 // watchers maps trigger notifications to the origins' dependencies. It is immutable.
 type watchers struct {
 	triggers map[string][]changes.Change // Change templates without Values, by trigger name
-	derived  changes.OriginSet           // origins whose dependencies may differ between versions
+	derived  changes.OriginSet           // origins with "depends auto", whose dependencies can change
 	version  uint64                      // see changes.Commit
 }
 
