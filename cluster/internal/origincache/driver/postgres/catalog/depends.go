@@ -12,7 +12,7 @@ import (
 // Reads describes the query of an origin that has a depends option.
 type Reads struct {
 	Tables []Part            // tables read, including through views and policies; only OID and Path are set
-	Views  map[string]string // version of each view's definition, by path
+	Views  map[string]string // version of each view's definition, by schema-qualified name
 	SQL    string            // the definitions of those views
 	Stars  []KeyType         // types of the query's parameters
 }
@@ -22,7 +22,7 @@ type KeyType struct {
 	Type   string
 	Output string // its output function; a domain has its base type's
 	Loose  bool   // its collation is nondeterministic
-	Padded bool   // it is a numeric that may have trailing zeros after the decimal point
+	Padded bool   // it is a numeric that may have trailing decimal zeros; only set by ColumnQuery
 }
 
 // subquery wraps a user's query in parentheses. The query may end with a semicolon or a comment.
@@ -37,8 +37,9 @@ func keyTypeOf(value string) string {
 FROM pg_type WHERE oid = pg_typeof(` + value + `))`
 }
 
-// ReadsQuery returns a query for the Reads of get. Its parameters may be NULL. The server never runs get, but locks its
-// relations while parsing it, which saves us from parsing SQL. As a result, this query blocks during a migration.
+// ReadsQuery returns a query for the Reads of the user's query, get. The parameters may be NULL. The server never runs
+// the user's query, but locks its relations while parsing it, which saves us from parsing SQL. As a result, this query
+// blocks during a migration.
 func ReadsQuery(get string, stars int) string {
 	return `WITH unused AS (SELECT FROM ` + subquery(get) + ` q),
 used AS (SELECT oid, relkind, format('%s.%I', relnamespace::regnamespace, relname) AS path FROM pg_class
@@ -95,7 +96,7 @@ func (r *Reads) CheckFollowed(followed []Table) error {
 	return nil
 }
 
-// Paths returns the paths of the tables and views.
+// Paths returns the schema-qualified names of the tables and views.
 func (r *Reads) Paths() []string {
 	paths := slices.Sorted(maps.Keys(r.Views))
 	for _, t := range r.Tables {

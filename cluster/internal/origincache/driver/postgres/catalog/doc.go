@@ -3,7 +3,8 @@
 //
 // [ServerQuery] and [TableQuery] return JSON for a [Server] and a [Table], whose Check methods return errors that say
 // what to fix. [Setup] returns the statements that publish tables. [Fingerprint] detects migrations, which send no
-// change events. None of these queries locks an application table.
+// change events. ServerQuery and the fingerprint lock no application table, but with newer servers, TableQuery takes
+// ACCESS SHARE locks on the published tables.
 //
 // # Design
 //

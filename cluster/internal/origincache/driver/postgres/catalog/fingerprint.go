@@ -8,10 +8,10 @@ const withTree = `WITH RECURSIVE tree (oid) AS (
 const KeyFormats = `concat_ws(' ', current_setting('TimeZone'), current_setting('DateStyle'),
 current_setting('IntervalStyle'), current_setting('bytea_output'), current_setting('extra_float_digits'))`
 
-// Fingerprint returns a query for a hash of the definition of table $1. The hash changes whenever values may have
-// changed without a change event: when a table or partition is replaced, added, removed or rewritten, when its columns
-// or their types change, when the role may see different rows or columns, and when change events are turned off or on.
-// The events come from the WAL of s, or from triggers if s is nil.
+// Fingerprint returns a query for a hash of the definition of table $1. The hash detects migrations that can change
+// values without a change event. It changes when a table or partition is replaced, added, removed or rewritten, when
+// its columns or their types change, when the role may see different rows or columns, and when change events are turned
+// off or on. The events come from the WAL of server s, or from triggers if s is nil.
 //
 // The xmin of a catalog row reveals even a migration that was undone before the query ran. To detect renames, we use
 // the xmin of the table's row type, because its pg_class row also changes with every GRANT. A partition that is added

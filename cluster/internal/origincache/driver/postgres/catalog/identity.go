@@ -52,7 +52,8 @@ const (
 END`
 )
 
-// ensureIdentity adds the statements that make the WAL include the old values of p's watched columns.
+// ensureIdentity adds the statements that make the WAL include the old values of p's watched columns. If there is no
+// safe way to do that, it adds a warning instead.
 func (s *script) ensureIdentity(p *Part, watched []string) {
 	wanted := slices.Clone(p.Identity)
 	for _, column := range watched {

@@ -60,7 +60,7 @@ func (r *Reserve) Add(s Senders, now time.Time) Senders {
 	return s
 }
 
-// peak is the highest count within guestTime.
+// peak is a count's recent maximum. It drops to the current count once it hasn't been reached for guestTime.
 type peak struct {
 	count int
 	seen  time.Time
