@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxColumns limits the columns that a Decoder remembers, even of dropped tables. Beyond it, Decode fails.
+	// maxColumns limits the columns that a Decoder remembers, including those of dropped tables. Beyond it, Decode
+	// fails.
 	maxColumns    = 1 << 20
 	maxNameBytes  = 256 // a longer column name is malformed
 	maxTokenBytes = 64  // a longer logical message is ignored
@@ -112,7 +113,7 @@ func (d *Decoder) message(kind uint64, f *fields) {
 
 func (d *Decoder) commit(end uint64) {
 	d.open.End = end
-	if d.open.Version == 0 { // no rows, so there is no need to wait until it is visible
+	if d.open.Version == 0 { // it changed no rows, so nobody needs to wait until it is visible
 		d.open.ID = 0
 	}
 	d.done = append(d.done, d.open)

@@ -10,7 +10,7 @@
 //	'B' end(8) time(8) xid(4)                 begin
 //	'R' oid(4) schema name identity(1) n(2)   a table, and for each column: flags(1) name type(4) modifier(4)
 //	'I' oid(4) 'N' row                        insert
-//	'U' oid(4) ['K'|'O' row] 'N' row          update; it has no old row if the replica identity is unchanged
+//	'U' oid(4) ['K'|'O' row] 'N' row          update; the old row may be omitted if its identity is unchanged
 //	'D' oid(4) 'K'|'O' row                    delete
 //	'T' n(4) options(1) oid(4)...             truncate
 //	'M' flags(1) at(8) prefix length(4) text  pg_logical_emit_message

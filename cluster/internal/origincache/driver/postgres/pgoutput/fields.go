@@ -11,7 +11,7 @@ type cell struct {
 	unchanged bool   // the server omitted an unchanged TOASTed value
 }
 
-// row appends the cells of a row, which must have exactly columns columns. The cells alias the message.
+// row appends the cells of a row, which must have exactly the given number of columns. The cells alias the message.
 func (f *fields) row(cells []cell, columns int) []cell {
 	if f.Big(2) != uint64(columns) {
 		f.Fail()
