@@ -17,7 +17,7 @@ const formats = "unnest('{TimeZone,DateStyle,IntervalStyle,bytea_output,extra_fl
 const SettingsQuery = "SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM " + formats
 
 // PartChannel carries a partition's OID before the changes to its rows, once per transaction. Without it, a partition
-// could be created, filled and detached between two inspections, and its rows would stay cached.
+// could be created, filled and detached between two of Duva's schema checks, and its rows would stay cached.
 const PartChannel = "duva_part"
 
 // Trigger is a function that runs after each change of a table.

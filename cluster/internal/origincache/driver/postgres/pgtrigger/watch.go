@@ -50,7 +50,7 @@ SELECT min(tree.oid::regclass::text) FROM tree WHERE NOT EXISTS (
 	WHERE tgrelid = tree.oid AND tgname = $2::text::name AND tgenabled = 'A'
 	AND (NOT $3::bool OR proconfig @> ARRAY(SELECT s || '=' || current_setting(s) FROM ` + formats + `)))`
 
-// ParseNotice decodes a notification on Channel, with nil for NULL. name is "" if text did not come from a Watch.
+// ParseNotice decodes a notification on Channel, with nil for NULL. If text is malformed, it returns an empty name.
 func ParseNotice(text []byte) (name string, values [][]byte) {
 	var array []*string
 	if json.Unmarshal(text, &array) != nil || len(array) == 0 || array[0] == nil {
