@@ -8,8 +8,10 @@
 // The caller runs [Statement] and [SchemaQuery] in one transaction, passes the notice to [Parse], runs [NamesQuery],
 // and calls [Tree.Analyze]. [VersionQuery] says when to repeat this. The server also writes the tree to its own log.
 //
-// The format is undocumented, so only known parts count as harmless. The list of tables comes from an independent
-// source, the statement's locks. Every table affects all keys if the tree has an unknown node or clause, or a table
-// reference that the translation didn't reach. Unlocked relations, functions that may read tables, and IMMUTABLE
-// functions whose bodies name a table are reported as unfollowed.
+// The format is undocumented, so the translation is conservative. The list of tables comes from an independent source,
+// the statement's locks. If the tree has an unknown node or clause, or a table reference that the translation didn't
+// reach, then a change to any of the tables invalidates all keys.
+//
+// The analysis also lists the sources of data that can't be followed: relations that the statement didn't lock,
+// functions that may read tables, and IMMUTABLE functions whose bodies name a table.
 package querytree

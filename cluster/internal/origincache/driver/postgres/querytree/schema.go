@@ -35,7 +35,7 @@ type Schema struct {
 	Version string // see VersionQuery
 }
 
-// Table is a relation that has rows of its own.
+// Table is a relation other than a plain view.
 type Table struct {
 	OID, Name string
 	Columns   []autodepends.Column // in attnum order, starting with 1
@@ -58,8 +58,8 @@ const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `')
 	ARRAY(SELECT xmin FROM pg_rewrite WHERE ev_class = c.oid ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_policy WHERE polrelid = c.oid ORDER BY oid)) FROM used c ORDER BY c.oid)), 0)::text`
 
-// callsVersion is the SQL for a hash of all functions and operators whose names are in the array calls. Going by name
-// means that it also changes when a new one could shadow an old one. It includes textSearch.
+// callsVersion is the SQL for a hash of all functions and operators whose names are in the array "calls", and of
+// textSearch. Going by name means that the hash also changes when a new function could shadow an old one.
 const callsVersion = `hashtextextended(concat(ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY (calls) ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid), ` + textSearch + `), 0)::text`
 

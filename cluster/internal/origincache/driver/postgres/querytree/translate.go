@@ -114,7 +114,8 @@ func (s *scope) subquery(v value) autodepends.Query {
 	if slices.ContainsFunc(v.items, unknown) {
 		return s.fail()
 	}
-	// An aggregate without GROUP BY returns a row even if its tables are empty, and so do grouping sets.
+	// An aggregate without GROUP BY returns a row even if its tables are empty, and so do grouping sets. So a result
+	// row implies nothing about the tables' rows.
 	if v.has("hasAggs", "havingQual") && !v.has("groupClause") || v.has("groupingSets") {
 		q = autodepends.Opaque(q.Node)
 	}
@@ -186,7 +187,8 @@ func (s *scope) source(number int) autodepends.Query {
 			q = s.up(entry.number("ctelevelsup")).with(entry.word("ctename"))
 		}
 	}
-	for _, field := range entry.items { // such as policies, and the arguments of functions
+	// other fields, such as policies and function arguments, may hold subqueries too
+	for _, field := range entry.items {
 		if field.name != "subquery" {
 			s.addSubqueries(q.Node, field)
 		}
@@ -254,7 +256,7 @@ func (s *scope) addTest(n *autodepends.Node, v value, in autodepends.Query) {
 	s.addSubqueries(n, v)
 }
 
-// strictOperands returns the expressions that cannot be NULL if the condition v is true.
+// strictOperands returns expressions that cannot be NULL if the condition v is true.
 func (s *scope) strictOperands(v value) []value {
 	switch {
 	case v.text == "OPEXPR" && slices.Contains(s.Strict, v.word("opfuncid")):

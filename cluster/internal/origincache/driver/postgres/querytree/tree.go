@@ -75,7 +75,7 @@ func (p *parser) value(depth int) (v value) {
 		}
 	case "{":
 		for v.text = p.next(); !p.ends("}"); {
-			item := p.value(depth + 1) // a constant's bytes have no field name
+			item := p.value(depth + 1) // usually a field name, but a constant's bytes have none
 			if name, isField := strings.CutPrefix(item.text, ":"); isField {
 				item = p.value(depth + 1)
 				item.name = name
@@ -83,7 +83,8 @@ func (p *parser) value(depth int) (v value) {
 			v.items = append(v.items, item)
 		}
 	default:
-		v.text = strings.ReplaceAll(word, "\n", " ") // the server breaks lines at escaped spaces, too
+		// Undo the server's line wrapping, which also breaks lines at escaped spaces.
+		v.text = strings.ReplaceAll(word, "\n", " ")
 	}
 	return v
 }
