@@ -119,7 +119,7 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		case v.Kind != resp.KindPush || len(v.List) != 2 || string(v.List[0].Text) != "invalidate":
 			return nil
 		}
-		if v.List[1].Null { // FLUSHALL
+		if v.List[1].Null { // after FLUSHALL or FLUSHDB, any key may have changed
 			driver.Await(f.Began)
 			return nil
 		}

@@ -57,7 +57,7 @@ func (r *result) add(v resp.Value) (last bool) {
 		r.err = outbound.ErrUnexpected
 	}
 	for i := range v.List {
-		// The server still ran the other commands. That is harmless, because they are sent again later.
+		// Redis doesn't roll back, so even if this write failed, the server has run the others.
 		r.fail(i, v.List[i])
 	}
 	r.fail(-1, v)
@@ -102,7 +102,7 @@ type trackingConn struct {
 	sent  []*linkedStore // stores awaiting replies, oldest first
 	ended error          // why the connection closed
 
-	barriers []func(error) // in flight, oldest first; bounded by freshness.Barriers
+	barriers []func(error) // in flight, oldest first; see freshness.Barriers for the limit
 }
 
 type linkedStore struct {
