@@ -12,8 +12,8 @@ import (
 	"duva/raft"
 )
 
-// A, B and C are the members. In every group, their replica IDs are 1, 2 and 3. They have addresses such as a:1 and
-// a:2.
+// A, B and C are the members. In every group, their replica IDs are 1, 2 and 3. A's client address is a:1 and its peer
+// address is a:2, and likewise for B and C.
 var A, B, C = raft.NodeID{1}, raft.NodeID{2}, raft.NodeID{3}
 
 // Node is member A. A test modifies its fields, and then calls Facts.
