@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	// batchTime is how long a Change waits for more shards, so that a node with many shards logs few lines.
+	// batchTime is the longest that a Change waits for more shards, so that a node with many shards logs few lines.
 	batchTime = time.Second
 
 	// electionTime is Raft's shortest election timeout. A leader that hands over voluntarily keeps sending heartbeats,
 	// so one that has been silent for this long must have been replaced by an election.
 	electionTime = 150 * time.Millisecond
 
-	// quorumTime is how long a shard must be leaderless, and a node silent, before the quorum counts as lost.
+	// quorumTime is how long a shard must be leaderless, with too many of its voters silent, before its quorum counts
+	// as lost.
 	quorumTime = 2 * time.Second
 
 	// startupTime replaces quorumTime for a shard that has had no leader yet, because nodes rarely start together.
@@ -38,7 +39,7 @@ const (
 	FailedOver                         // a new leader has replaced one that failed
 	Transferred                        // a healthy leader has handed over to another node
 	LeaderLost                         // there has been no leader for longGap
-	QuorumLost                         // there is no leader, and a majority of the voters is unreachable
+	QuorumLost                         // there is no leader, and the reachable voters are not a majority
 	QuorumRestored                     // there is a leader again after QuorumLost
 	FullSyncStarted                    // the leader is sending a snapshot to this node
 	FullSyncFinished                   // this node has loaded that snapshot
@@ -52,7 +53,7 @@ type Change struct {
 	Leader      raft.NodeID   // zero if there is none, or it is irrelevant
 	Previous    raft.NodeID   // the leader before the change; zero if there was none, or it is irrelevant
 	Unreachable []raft.NodeID // the silent voters, for QuorumLost
-	Duration    time.Duration // the longest time that one of the shards was leaderless, or that its full sync took
+	Duration    time.Duration // the longest leaderless time or full sync among the shards; see also Paused
 
 	since time.Duration // when the first shard was added
 }
@@ -65,7 +66,7 @@ type Announcer struct {
 	observed time.Duration // the time of the last Observe
 	resumed  time.Duration // the end of this node's last pause
 	pause    time.Duration // the length of that pause
-	started  bool          // a leader has been seen, so gaps between calls are no longer due to loading
+	started  bool          // a leader has been seen; until then, a gap between calls is not a pause
 }
 
 // announced is the last reported state of a shard.
@@ -79,8 +80,8 @@ type announced struct {
 	syncedAt time.Duration // when the running full sync started; 0 if there is none
 }
 
-// Observe returns the changes that are due. Call it on every timer tick, because it treats a longer gap between calls
-// as a pause of this node.
+// Observe returns the changes that are due. Call it on every timer tick, because it treats a gap of electionTime or
+// more between calls as a pause of this node.
 func (a *Announcer) Observe(f groups.Facts, nodes *neighbours.Table) []Change {
 	if pause := f.Now - a.observed; a.started && pause >= electionTime {
 		a.resumed, a.pause = f.Now, pause
@@ -196,7 +197,8 @@ func voters(f groups.Facts, shard int) (ids []raft.NodeID) {
 	return ids
 }
 
-// observeFullSync reports one full sync, even if a new leader or a newer snapshot restarts the transfer.
+// observeFullSync reports the start and end of a full sync. If a new leader or a newer snapshot restarts the transfer,
+// it still counts as the same full sync.
 func (a *Announcer) observeFullSync(now time.Duration, shard int, r *replica.Report) {
 	s, v := &a.shards[shard], &r.View
 	fresh := r.FullSync != s.snapshot && r.FullSync != 0

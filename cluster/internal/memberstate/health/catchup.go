@@ -14,7 +14,7 @@ import (
 // maxLag is the longest that a ready node may be missing a committed entry, or waiting for its disk.
 const maxLag = 5 * time.Second
 
-// startLag replaces maxLag for a replica that has just started.
+// startLag replaces maxLag for a replica that is not current yet, such as one that has just started.
 const startLag = time.Second
 
 // catchUp decides whether one of this node's replicas is keeping up with its leader. A node whose replicas are far
@@ -33,7 +33,7 @@ type catchUp struct {
 	goalAt time.Duration
 
 	applied  raft.Index
-	received uint64        // peak snapshot bytes since applied changed; restarting a transfer isn't progress
+	received uint64        // peak snapshot bytes received, so that a restarted transfer isn't progress
 	movedAt  time.Duration // when the replica last made progress
 }
 
@@ -73,9 +73,9 @@ func (r *Readiness) of(shard int) *catchUp {
 	return &r.catchUps[shard]
 }
 
-// Watch tracks this node's replica of a shard. received is the number of snapshot bytes received, if the transfer has
-// just made progress. read reports whether the node should ask the leader for a read index, which shows whether the
-// replica has caught up.
+// Watch tracks this node's replica of a shard. If a snapshot transfer has just made progress, it returns the bytes
+// received so far, and otherwise 0. It also reports whether the node should ask the leader for a read index, which
+// shows whether the replica has caught up.
 func (r *Readiness) Watch(f groups.Facts, shard int) (received uint64, read bool) {
 	c, report := r.of(shard), &f.Reports[groups.Of(shard)]
 	c.note(report, f.Now)
@@ -92,8 +92,8 @@ func (r *Readiness) ReadBegun(shard int) { r.of(shard).reading = true }
 // time.
 func (r *Readiness) ReadEnded(shard int, applied bool) { r.of(shard).readEnded(applied) }
 
-// Usable reports whether clients may use this node's replica of a shard. They don't use a new replica until it has
-// caught up, because they would have to wait for it, and a snapshot would hide the outcome of their writes.
+// Usable reports whether clients may use this node's replica of a shard. They don't use a learner until it has caught
+// up: they would have to wait for it, and if it loaded a snapshot, it would never learn the outcome of their writes.
 func (r *Readiness) Usable(f groups.Facts, shard int) bool {
 	report := &f.Reports[groups.Of(shard)]
 	if v := &report.View; v.Self == 0 || v.Installing || v.Role == raft.Halted || v.Odd {
@@ -109,8 +109,8 @@ func (r *Readiness) Bypasses(f groups.Facts, shard int) bool {
 	return r.servesAll(shard) && r.of(shard).behind && v.Leader != 0 && v.Leader != v.Self
 }
 
-// servesAll reports whether every replica of a shard runs its own clients' commands. That stops once a replicated
-// cluster's only shard splits: for its children, the leader runs them.
+// servesAll reports whether a shard is the single, unsplit shard of a replicated cluster. Every replica of that shard
+// runs its own clients' commands.
 func (r *Readiness) servesAll(shard int) bool { return r.Replicated && shard == 0 }
 
 // fallenBehind returns the reason why a previously ready node is now too slow, or "". A shard that is moving to this
@@ -139,8 +139,8 @@ func describeLag(reports groups.Reports, shard int) string {
 	return fmt.Sprintf("the leader of shard %d has yet to confirm that the copy on this node is current", shard)
 }
 
-// Progress sums up the replicas that are catching up. They may have to take turns, so progress by any one counts for
-// all.
+// Progress sums up the replicas that are catching up. They may have to take turns, so Stalled is the time since any of
+// them last made progress.
 func (r *Readiness) Progress(f groups.Facts) (sum findings.CatchUp) {
 	var movedAt time.Duration
 	for _, s := range f.Shown.Present() {

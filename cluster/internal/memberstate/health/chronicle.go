@@ -27,7 +27,8 @@ type takeover struct {
 	gap    time.Duration // the longest time without a leader
 }
 
-// takeoverTime is the time within which a dead node's shards get new leaders.
+// takeoverTime is how long a takeover collects shards. A dead node's shards normally all get new leaders within this
+// time.
 const takeoverTime = 500 * time.Millisecond
 
 // ledShard is the last known leader of a shard.
@@ -65,7 +66,7 @@ func (c *Chronicle) Compare(v *view.View, now time.Duration, note func(kind, tex
 	c.noteTakeovers(now, note)
 }
 
-// compareLeaders adds each shard that has a new leader to that leader's takeover.
+// compareLeaders adds each shard that has a new leader, or the same one again after longGap, to that leader's takeover.
 func (c *Chronicle) compareLeaders(shards []view.Shard, now time.Duration) {
 	c.shards = sliceutil.Padded(c.shards, len(shards))
 	if c.taken == nil {

@@ -29,7 +29,8 @@ func EmptiedBetween(known, next *topology.Topology) (shards []int) {
 	return shards
 }
 
-// With returns a copy that also includes shards, which have just lost their keys. shards must not be empty.
+// With returns a copy of e that also includes the given shards, which have just lost their keys. There must be at least
+// one.
 func (e *Emptied) With(known *topology.Topology, shards []int, now time.Duration) *Emptied {
 	until := make([]time.Duration, max(len(known.Shards), slices.Max(shards)+1))
 	if e != nil {

@@ -33,7 +33,8 @@ func (c *FirstCopies) Pending() bool { return c.founders > 0 }
 func (c *FirstCopies) Founders() int { return c.founders }
 
 // Update ends the wait if the replicas are complete or have stalled. If they have stalled, it returns the name of a
-// group that is missing one. takesOver says whether the cluster is still loading an RDB file, which counts as progress.
+// group with too few voters. takesOver says whether the cluster is still loading its initial data, such as an RDB file,
+// which counts as progress.
 func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesOver bool) (lacking string) {
 	if !c.Pending() {
 		return ""
@@ -52,9 +53,9 @@ func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesO
 // lacking returns the name of a group with too few voters, or "".
 func (c *FirstCopies) lacking(f groups.Facts) string {
 	t := f.Topology
-	// Forgotten servers get no replica.
+	// Don't wait for founding servers that have since been removed from the cluster.
 	servers := min(c.founders, max(len(t.Members), c.founders-len(t.Tombstones)))
-	enough := (min(servers, t.Factor) - 1) | 1 // the number of voters is odd
+	enough := (min(servers, t.Factor) - 1) | 1 // round down to an odd number of voters
 	for _, g := range f.Shown.Groups() {
 		if t.Version == 0 || groups.Voters(f.Members(g)) < enough {
 			return placement.Name(g)
@@ -63,8 +64,8 @@ func (c *FirstCopies) lacking(f groups.Facts) string {
 	return ""
 }
 
-// advance reports whether the replicas have made progress since the last call. Writing a snapshot counts as progress,
-// because they are waiting for it.
+// advance reports whether the replicas have made progress since the last call. Writing a snapshot, or sending one to a
+// live member, also counts as progress, because the new replicas have to wait for it.
 func (c *FirstCopies) advance(f groups.Facts, dead func(raft.NodeID) bool) (grown bool) {
 	c.progress = sliceutil.Padded(c.progress, len(f.Reports))
 	fills := func(m raft.MemberStatus) bool { return m.Filling && !dead(m.Node) }
@@ -79,11 +80,12 @@ func (c *FirstCopies) advance(f groups.Facts, dead func(raft.NodeID) bool) (grow
 
 // copyProgress tracks the replicas of one group in a new cluster.
 type copyProgress struct {
-	goal    raft.Index // the last index when the first other member joined; later entries don't extend the wait
+	goal    raft.Index // the log's last index when a second member joined; later entries aren't progress
 	entries raft.Index // entries up to goal, summed over all members
 }
 
-// advance records the members of a group whose log ends at last, and reports whether they have received more of it.
+// advance records how much of a group's log its members have received, and reports whether that has increased. The
+// first argument is the log's last index.
 func (c *copyProgress) advance(last raft.Index, members []raft.MemberStatus) bool {
 	if c.goal == 0 && len(members) > 1 {
 		c.goal = last

@@ -15,7 +15,7 @@ import (
 
 const (
 	leaderlessTime = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
-	copyTime       = 10 * time.Second // how long a new in-memory node allows for replacing a dead member's replicas
+	copyTime       = 10 * time.Second // time allowed, after replace-after, for replacing a dead member's replicas
 	dnsTime        = 45 * time.Second // how long after startup DNS may be stale; CoreDNS caches addresses for 30 s
 )
 
@@ -45,10 +45,10 @@ type Facts struct {
 	Waiting string // why the cluster has not accepted the node yet; may be empty
 	Rival   string // see RivalSearch.Superior
 
-	Restarted   bool // an earlier process at this node's address was a member
-	ChecksClone bool // see clusterjoin.CloneCheck
-	Listening   bool // see clusterjoin.ReuseGuard
-	Vacated     bool // see clusterjoin.ReuseGuard
+	Restarted   bool // the node started with a log, or an earlier process at its address was a member
+	ChecksClone bool // it is checking that no other process has its ID; see clusterjoin.CloneCheck
+	Listening   bool // it is waiting in case an earlier cluster contacts it; see clusterjoin.ReuseGuard
+	Vacated     bool // it was removed and reset, or has lost its disk; see clusterjoin.ReuseGuard
 	Founding    bool // it created the cluster, and is waiting for the first replicas
 	Forgotten   bool // the cluster has removed it
 	Stopping    bool
@@ -73,7 +73,7 @@ func (r *Readiness) Obstacle(f *Facts) string {
 	return r.fallenBehind(f)
 }
 
-// outside returns the reason why this node is not a member of the right cluster, or "".
+// outside returns the reason why this node cannot act as a member of the right cluster now, or "".
 func (f *Facts) outside() string {
 	switch {
 	case f.Stopping:
@@ -97,7 +97,7 @@ func (f *Facts) outside() string {
 func (r *Readiness) unprepared(f *Facts) string {
 	me := f.Topology.Member(f.Self)
 	switch {
-	case me.Client != f.Client || me.Peer != f.Peer: // if the next node stopped now, it might never find this one again
+	case me.Client != f.Client || me.Peer != f.Peer: // a node that restarted now might never find this one again
 		return "the cluster does not know the new address of this node yet"
 	case f.Listening:
 		return "the cluster is new, and an earlier one may still look for this address"
@@ -132,7 +132,7 @@ func (r *Readiness) unprepared(f *Facts) string {
 // could not elect a new one. A member that is down has no connection in either direction, so it causes no delay.
 // Facts.Dead is no help here: a member that answers probes at the old address looks dead too.
 func (r *Readiness) unconnected(f *Facts) string {
-	if f.Now >= dnsTime || r.InMemory { // an in-memory node waits for every voter in uncopied instead
+	if f.Now >= dnsTime || r.InMemory { // for an in-memory node, Readiness.uncopied waits for every voter instead
 		return ""
 	}
 	for _, m := range f.Topology.Members {
@@ -162,8 +162,8 @@ func (f *Facts) Removal() string {
 }
 
 // unplaced returns the reason why a new member is not yet a voter wherever it should be, or "". An operator who
-// replaces one disk after another waits for that. If another member is dead, the votes may never come, so the new
-// member doesn't wait for them.
+// replaces one disk after another waits for that. If another member is dead, the new member's replicas may never be
+// promoted, so it doesn't wait for that.
 func (r *Readiness) unplaced(f *Facts, me *topology.Member) string {
 	t, staying := f.Shown, 0
 	if me.Life > 1 {

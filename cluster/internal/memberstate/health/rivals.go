@@ -16,13 +16,13 @@ import (
 
 // The intervals between rounds of a RivalSearch.
 const (
-	eagerSearch = 5 * time.Second // in the first minute, and while there is a rival
+	eagerSearch = 5 * time.Second // in the first minute, and after a round that found a problem
 	calmSearch  = time.Minute
 )
 
-// RivalSearch asks the addresses in the join setting which cluster they belong to. A node with a log never joins
-// another cluster on its own, so nothing else would notice that a deployment's servers have formed several clusters.
-// See clusterjoin.Rivalry.
+// RivalSearch periodically asks the addresses in the join setting which cluster they belong to. A rival is a node that
+// belongs to a different one; see clusterjoin.Rivalry. A node with a log never joins another cluster on its own, so
+// nothing else would notice that a deployment's servers have formed several clusters.
 type RivalSearch struct {
 	next     time.Duration
 	fellows  []string // addresses in join that are known to be in this cluster; they aren't asked again
@@ -32,8 +32,9 @@ type RivalSearch struct {
 // Superior returns the address of a node that clients should use instead of this one, or "".
 func (s *RivalSearch) Superior() string { return s.superior }
 
-// Begin reports whether a round is due, and returns the nodes to ask. targets are the addresses in join. A vacated node
-// (see clusterjoin.ReuseGuard) asks nobody, because it serves no keys anyway.
+// Begin reports whether a round of questions is due, and returns the nodes to ask. targets are the addresses in the
+// join setting. A vacated node, which was reset or has lost its disk (see clusterjoin.ReuseGuard), asks nobody, because
+// it serves no keys anyway.
 func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nodes []peer.Address, due bool) {
 	if f.Now < s.next || !f.IsMember() {
 		return nil, false
@@ -48,7 +49,8 @@ func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nod
 	return nodes, true
 }
 
-// Judge processes a round's answers, and returns the result.
+// Judge classifies a round's answers, and updates Superior. It returns the nodes that belong to other clusters or have
+// refused the connection.
 func (s *RivalSearch) Judge(f clusterjoin.Facts, targets []string, answers []clusterjoin.Contact) *findings.Rivals {
 	found := &findings.Rivals{Alone: f.Members == 1}
 	join := sliceutil.Map(targets, config.PeerAddress)
