@@ -17,7 +17,7 @@
 //
 // A removed replica never learns the outcome of its in-flight writes, so their clients would get UNKNOWN. The leader
 // therefore first asks the node to release the replica. The node forwards all new commands to the leader, and replies
-// once its in-flight commands have finished. The removal goes ahead however that request ends, because a node that is
+// once its in-flight commands have finished. The removal goes ahead even if that request fails, because a node that is
 // slow or runs an older version must not block it.
 //
 // # Stops
@@ -29,7 +29,7 @@
 //
 //   - When a node stops, all other nodes immediately return the shards that they have inherited.
 //   - The stopping node does the same before it hands over its own shards.
-//   - It picks a node that is still waiting for its own shards only if no other node is caught up.
+//   - For those, it picks a node that is still waiting for its own shards only if no other node is caught up.
 //
 // # Design
 //

@@ -29,7 +29,7 @@ type Facts struct {
 	Dead       func(raft.NodeID) bool // the failure detector's verdict
 
 	Life         uint64        // this node's life (incarnation) number
-	Changed      time.Duration // when the members or their properties last changed
+	Changed      time.Duration // when the topology last changed, other than by a move or a split
 	Splitting    bool          // splits are progressing; rebalancing waits so that no key moves twice
 	ReplaceAfter time.Duration // the replace-after setting
 	InMemory     bool          // the storage setting is memory

@@ -10,8 +10,8 @@ import (
 	"duva/raft"
 )
 
-// HeardSince reports whether every member other than the node except has either sent a heartbeat after since or is
-// considered silent. Until then, CheckForget could count the vote of a member that has just died.
+// HeardSince reports whether all other members, apart from the excepted one, have either sent a heartbeat since the
+// given time or are considered silent. Until then, CheckForget could count the vote of a member that has just died.
 func (f Facts) HeardSince(since time.Duration, except raft.NodeID) bool {
 	return !slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool {
 		return m.ID != except && m.ID != f.Self && f.Neighbours.Of(m.ID).Heard <= since && !f.Silent(m.ID)
@@ -20,8 +20,8 @@ func (f Facts) HeardSince(since time.Duration, except raft.NodeID) bool {
 
 // CheckForget returns the reason why an operator must not remove a member, or "" if that is allowed.
 func (f Facts) CheckForget(id raft.NodeID) string {
-	// Without a disk, the member's vote is permanently lost anyway, and the check for a lost quorum may be waiting for
-	// this member.
+	// A silent member of an in-memory cluster may always be removed. Without a disk, its vote is permanently lost
+	// anyway, and the check for a lost quorum may be waiting for it.
 	if f.InMemory && f.Silent(id) {
 		return ""
 	}
@@ -32,8 +32,9 @@ func (f Facts) CheckForget(id raft.NodeID) string {
 // nil if there is none.
 //
 // This happens when a server's disk is wiped or replaced, which gives it a new ID. The cluster then copies the data to
-// the new member immediately instead of waiting for replace-after. If the other member has run before, it has merely
-// moved to that address, as containers do, and the silent member will come back at a different one.
+// the new member immediately instead of waiting for replace-after. If the member that now uses the address has run
+// before, it has merely moved to that address, as containers do, and the silent member will come back at a different
+// one.
 func (f Facts) RemoveReplaced() *topology.Entry {
 	members := f.Topology.Members
 	for i := range members {
@@ -44,7 +45,7 @@ func (f Facts) RemoveReplaced() *topology.Entry {
 		case placement.CheckForget(f.Input(), old.ID, f.Members) != "":
 		case !f.Topology.Alone(old.ID):
 			return &topology.Entry{Kind: topology.ForgetEntry, Node: topology.Member{ID: old.ID}}
-		case !old.Draining: // a plan must first move its replicas elsewhere
+		case !old.Draining: // it holds a shard's only replica, which must move before it can be forgotten
 			return &topology.Entry{Kind: topology.DrainEntry, Node: topology.Member{ID: old.ID, Draining: true}}
 		}
 	}

@@ -40,8 +40,9 @@ func (m *Mover) Successor(f groups.Facts, g raft.Group) raft.ReplicaID {
 	return placement.Heir(seen, shares).Replica
 }
 
-// heirRanks ranks nodes by the number of shards that they lead, with two exceptions. The preferred leader of the shard
-// being passed on ranks first, and nodes that don't lead any of their own shards yet rank last.
+// heirRanks ranks the candidates for leading a shard by the number of shards that they already lead, fewest first.
+// There are two exceptions: the shard's preferred leader ranks first, and nodes that don't lead any of their own shards
+// yet rank last.
 func heirRanks(f groups.Facts, passed int) map[raft.NodeID]int {
 	present := f.Shown.Present()
 	ranks, leadsOwn := map[raft.NodeID]int{}, map[raft.NodeID]bool{}

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// TransferPeriod is the interval between leadership transfers, chosen so that each one finishes quickly.
+	// TransferPeriod is the minimum interval between a Mover's leadership transfers. Transfers that run at the same
+	// time each take much longer.
 	TransferPeriod = 100 * time.Millisecond
 
 	outcomeTimeout = 2 * time.Second        // how long to wait for the outcome of a step
@@ -115,7 +116,7 @@ func (f Facts) mayChange(r *replica.Report) bool {
 func (g *group) observe(f Facts, r *replica.Report) {
 	var want []topology.Want
 	switch {
-	case f.Outsider(): // any member may take over
+	case f.Outsider(): // this node was removed, so any member may take over
 		for _, m := range f.Topology.Members {
 			want = append(want, topology.Want{Node: m.ID})
 		}
@@ -149,7 +150,8 @@ func (m *Mover) begin(f Facts, o Order) Order {
 	return o
 }
 
-// needsRelease reports whether an order removes a replica that clients may still be using.
+// needsRelease reports whether the leader must ask for a release before it carries out an order. That is the case if
+// the order removes a shard's replica from a responsive node that has not been asked recently.
 func (g *group) needsRelease(f Facts, o *Order) bool {
 	if o.Kind != placement.Remove || o.Group == groups.Meta {
 		return false

@@ -11,7 +11,7 @@ import (
 const SummaryTime = time.Second
 
 // Summary holds the completed steps that haven't been logged yet. Groups that take the same step for the same node
-// share one line in the server log, because adding a node causes such a step in every shard. The zero value is empty.
+// share one line in the server log, because adding a node causes such a step in many shards. The zero value is empty.
 type Summary struct{ lines map[line][]raft.Group }
 
 type line struct {

@@ -24,15 +24,15 @@ const (
 // Measures is a member's reply to a survey. It is sent as JSON.
 type Measures struct {
 	Limit int64   // maxmemory
-	Sizes []int64 // see node.Node.MeasureShards; 0 for an incomplete replica
+	Sizes []int64 // by shard: the bytes that eviction cannot free; 0 for an incomplete replica
 
 	Fixed   bool             `json:",omitempty"` // auto-split is off
-	Hazards map[int][]string `json:",omitempty"` // by shard: see node.Node.SplitHazards
+	Hazards map[int][]string `json:",omitempty"` // by shard: the reasons why a split could break clients
 
-	Examples map[int]string `json:",omitempty"` // by shard: see node.Node.SplitExample
+	Examples map[int]string `json:",omitempty"` // by shard: two keys that illustrate one of its Hazards
 }
 
-// Survey holds the members' replies. The zero value is not valid.
+// Survey holds the members' replies. The zero value has already expired.
 type Survey struct {
 	Complete bool             // all members that were asked have answered
 	Fixed    bool             // a member has turned auto-split off
@@ -74,7 +74,8 @@ func (s *Survey) Valid(f groups.Facts) bool {
 // Expire invalidates the survey.
 func (s *Survey) Expire() { s.until = 0 }
 
-// Limit adds the sizes and limits to a plan's input. A member that didn't answer is assigned no data.
+// Limit adds the sizes and limits to a plan's input. A member that didn't answer gets a limit of 0, so that the plan
+// gives it no more data.
 func (s *Survey) Limit(in *placement.Input) {
 	in.Sizes, in.Limits = s.sizes, map[raft.NodeID]int64{}
 	for _, m := range in.Topology.Members {
