@@ -11,12 +11,13 @@ import (
 	"duva/raft"
 )
 
-// lingerTime is how long a node stays connected after it is no longer needed, so that it can learn of its removal.
+// lingerTime is how long the connection to another node is kept after it is no longer needed, so that a removed node
+// can learn of its removal.
 const lingerTime = 5 * time.Second
 
 // Refresh returns the nodes that this node needs connections to, sorted by ID: the members, and any removed nodes that
-// a local group still lists. It drops the records of all other nodes after lingerTime, and returns their IDs in no
-// particular order.
+// a local group still lists. Other nodes stay in that list until their lingerTime has run out. Refresh then drops their
+// records, and returns their IDs in no particular order.
 func (t *Table) Refresh(f groups.Facts) (wanted []peer.Address, dropped []raft.NodeID) {
 	t.prolongNeeded(f)
 	wanted = make([]peer.Address, 0, len(t.known))
@@ -80,16 +81,17 @@ func (t *Table) Introduce(members []peer.Address, now time.Duration) {
 	}
 }
 
-// Greet records the address of another node in this cluster that has connected or replied to this one. It reports
-// whether that address is missing from the list last passed to Keep.
+// Greet records the address of another node in this cluster that has connected or replied to this one, unless the
+// topology already has that incarnation of the node or a later one. It reports whether it has recorded an address that
+// is missing from the list last passed to Keep.
 //
-// The topology may be missing the address too, if it is stale or empty. But the node may lead a group that has a
-// replica here, and that replica cannot reply without a connection. A node that was forgotten while it was down also
-// learns of its removal from these replies.
+// This node needs a connection even to a node that its stale or empty topology doesn't list. That node may lead a group
+// that has a replica here, and the replica cannot reply without a connection. A node that was forgotten while it was
+// down also learns of its removal from such replies.
 func (t *Table) Greet(known *topology.Topology, who *peer.Identity, now time.Duration) (news bool) {
 	if m := known.Member(who.Node); m != nil && m.Life >= who.Life {
 		if n := t.known[who.Node]; n != nil && m.Life == who.Life {
-			n.life = 0 // trust the topology again; a clone may have answered in this process's place
+			n.life = 0 // go back to the topology's address, in case a clone has reported another one
 		}
 		return false
 	}

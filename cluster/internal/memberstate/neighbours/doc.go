@@ -15,7 +15,8 @@
 //
 // # Pulses
 //
-// A Pulse consists of a header and one claim for each group that its sender leads. Numbers are little-endian:
+// A Pulse consists of a header and one claim (a leadership announcement) for each group that its sender leads. Numbers
+// are little-endian:
 //
 //	header  | cluster (20) | clock (8) | version (8) | offset (8) | origins (4) |
 //	claim   | group (4) | term (8) | highest (8) | yours (8) | count (1) | count members |

@@ -16,7 +16,7 @@ type Pulse struct {
 	Cluster [20]byte       // the sender's cluster; a node that just changed clusters still gets old pulses
 	Clock   int64          // the sender's wall clock, in Unix milliseconds
 	Version raft.Index     // the version of the sender's topology
-	Offset  int64          // the sum of the applied indexes of the sender's replicas
+	Offset  int64          // the sum of the applied indexes of the sender's shard replicas
 	Origins uint32         // a hash of the sender's origin settings
 	Claims  []groups.Claim // one for each group that the sender leads
 	Slow    bool           // the next pulse may take up to slowPeriod

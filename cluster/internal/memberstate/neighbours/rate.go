@@ -21,7 +21,8 @@ const (
 	largeCluster = 10 // members
 )
 
-// beatsPerList is the number of beats between pulses that list the groups' members.
+// beatsPerList is the number of beats between frequent pulses that list the groups' members. Pulses to the meta group's
+// leader always list them.
 const beatsPerList = 20
 
 // round is the state of the latest round of pulses.
@@ -33,7 +34,9 @@ type round struct {
 	claims []groups.Claim // reusable buffer for Pulse.Claims
 
 	large bool
-	joins bool // we are joining many nodes whose feature level is unknown, so no pulse is marked slow
+	// joining is set while this node joins a large cluster and has no topology yet. It already sends fewer pulses, but
+	// doesn't mark them as slow, because it doesn't know the cluster's feature level.
+	joins bool
 	slow  slowRound
 }
 
@@ -55,7 +58,7 @@ type ledTerm struct {
 type rate struct {
 	near   uint64 // the last round in which one of the two nodes was the other's follower
 	shares uint64 // the last round in which both nodes held the same shard
-	slowOn uint64 // Neighbour.links when the last pulse was sent, if it was slow; otherwise 0
+	slowOn uint64 // the connection (see Neighbour.links) that carried the last pulse, if that was slow; otherwise 0
 }
 
 // BeginRound prepares a round of pulses. ttl is the node's ttl setting, and beats is the number of beats since startup.
@@ -67,7 +70,8 @@ func (t *Table) BeginRound(f groups.Facts, ttl time.Duration, beats int) (sharer
 	r.full = beats%beatsPerList == 0
 	r.noteReplicas(f.Reports)
 
-	// In a replicated cluster all nodes work together, and a short ttl requires frequent heartbeats.
+	// Slow pulses are not used with a single shard, where all nodes work together, or with a short ttl, which requires
+	// frequent heartbeats.
 	maySlow := f.Topology.Level >= level.ManyMembers && len(f.Topology.Shards) > 1 && ttl >= 3*slowPeriod
 	r.large = maySlow && len(f.Topology.Members) >= largeCluster
 	r.joins = f.Topology.Version == 0 && len(t.kept) > level.FewMembers
@@ -100,7 +104,8 @@ func (s *slowRound) begin(led []ledTerm, now time.Duration) {
 	s.period, s.led = period, append(s.led[:0], led...)
 }
 
-// markPartners marks this node's leaders and followers as near, and returns the nodes that share a shard with it.
+// markPartners marks this node's leaders and followers for frequent pulses, and returns the nodes that share a shard
+// with it.
 func (t *Table) markPartners(f groups.Facts) (sharers []raft.NodeID) {
 	mark := func(g raft.Group, id raft.NodeID, near bool) {
 		n := t.known[id]
@@ -144,7 +149,7 @@ func (t *Table) PulseFor(f groups.Facts, to raft.NodeID) (p Pulse, due bool) {
 	for _, led := range r.led {
 		report := &f.Reports[led.group]
 		c := claimFor(report, to)
-		if to == planner || full { // other nodes need the members only for CLUSTER MOVES
+		if to == planner || full { // the meta group's leader plans the moves, so it always gets the members
 			c.Members = r.shownMembers(report)
 		}
 		r.claims = append(r.claims, c)

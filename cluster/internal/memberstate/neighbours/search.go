@@ -40,8 +40,8 @@ func (t *Table) CheckLinks(f groups.Facts) (missing, linked []string) {
 	return missing, linked
 }
 
-// Search returns the source to ask now for the missing members' addresses, or "". It rotates through the sources. warn
-// is true once, after all members have been missing for isolationTime.
+// Search returns the next of the given addresses to ask where the missing members are, or "" if no request is due. It
+// rotates through the addresses. warn is true once, after all members have been missing for isolationTime.
 func (t *Table) Search(sources []string, now time.Duration) (source string, warn bool) {
 	s := &t.search
 	if now < s.next {
@@ -57,7 +57,8 @@ func (t *Table) Search(sources []string, now time.Duration) (source string, warn
 	return source, warn
 }
 
-// Moved returns the addresses in a source's answer that are new for this node's missing members.
+// Moved compares another node's list of members with this node's. It returns the addresses that differ, for the members
+// that are disconnected.
 func (t *Table) Moved(f groups.Facts, answer []peer.Address) (addresses []string) {
 	for _, m := range f.Topology.Members {
 		n := t.known[m.ID]

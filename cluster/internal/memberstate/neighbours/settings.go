@@ -39,8 +39,8 @@ type Comparison struct {
 	Receivers   []raft.NodeID // the members that should be sent this node's values
 }
 
-// CompareSettings finds the settings on which connected members differ from this node. Older releases don't send their
-// values. For such a member, it calls stored to get the shared settings that a replicated cluster has stored for it.
+// CompareSettings finds the settings on which connected members differ from this node. A member on an older release
+// doesn't send its values, so the callback supplies the ones that a replicated cluster has stored for that member.
 func (t *Table) CompareSettings(
 	f groups.Facts, own settings.Values, stored func(topology.Member) settings.Values,
 ) (c Comparison) {
@@ -75,8 +75,8 @@ func (c *Comparison) add(address string, own, other settings.Values) {
 	}
 }
 
-// OtherOrigins returns the address of a node whose recent heartbeat has a hash of the origin settings other than own,
-// or "". If there are several, it returns the highest address.
+// OtherOrigins returns the address of a node whose origin settings differ from this node's, or "". It compares the
+// given hash with the hashes in recent heartbeats. If several nodes differ, it returns the highest address.
 func (t *Table) OtherOrigins(own uint32, now time.Duration) (address string) {
 	for _, n := range t.known {
 		if n.heardLately(now) && n.origins != own {
