@@ -49,8 +49,8 @@ func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []
 	return warnings
 }
 
-// CheckPassword returns an error if a member that used to have a password would start without one, and a warning if
-// requirepass has no effect. users are the users in the configuration.
+// CheckPassword returns an error if a member that used to have a password would start without one, unless the cluster
+// stores the default user. It returns a warning if requirepass has no effect. users are the users in the configuration.
 func (d *Directory) CheckPassword(cfg *config.Config, users *acl.Users) (warnings []string, err error) {
 	if d.Users.Version != 0 { // the cluster's users replace the configured ones, except for requirepass
 		users, err = acl.RequirePassword(users.Fresh(), cfg.RequirePass)

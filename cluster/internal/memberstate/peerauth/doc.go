@@ -7,8 +7,8 @@
 // in the topology, so passwords can differ between members and change at any time.
 //
 // A running cluster must not lock out its own members. A node therefore enforces a requirement only once it is recorded
-// in the topology, which a node proposes when all members can meet it. A node without a cluster has no members to lose,
-// so it enforces its requirements immediately:
+// in the topology, and proposes that record only when all members can meet the requirement. A node without a cluster
+// has no members to lose, so it enforces its requirements immediately:
 //
 //	policy.Presume(true, true)                 // before the node has a cluster
 //	changes := policy.Changes(cluster, stored) // the records to propose

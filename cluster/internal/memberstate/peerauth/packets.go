@@ -40,7 +40,8 @@ const saltBytes = 16
 
 var zeroNonce [12]byte
 
-// protection returns the packet key, or nil. ok is false if this node must not send or accept packets yet.
+// protection returns the packet key, or nil. ok is false if this node requires TLS but has no key yet, in which case it
+// must not send or accept packets.
 func (p encryptedPackets) protection() (key *peer.Key, ok bool) {
 	state := p.policy.state.Load()
 	return state.key, state.key != nil || !state.mayRequireTLS || !p.policy.TLS
@@ -91,7 +92,7 @@ func packetCipher(key *peer.Key, salt []byte) cipher.AEAD {
 	mac.Write(salt)
 	block, err := aes.NewCipher(mac.Sum(nil))
 	if err != nil {
-		panic("peerauth: no cipher: " + err.Error()) // the lengths are constant
+		panic("peerauth: no cipher: " + err.Error()) // unreachable, because the key length is constant
 	}
 	aead, err := cipher.NewGCM(block)
 	if err != nil {

@@ -90,9 +90,9 @@ func (p *Policy) Learn(stored *topology.Texts) (tls bool) {
 	return tls
 }
 
-// PasswordMark returns the cluster ID that the datadir.HadPassword file should contain, given that it currently
-// contains present. Zero means no file. The file is created once the node has a password and the cluster is protected,
-// and is deleted when the node no longer has a password.
+// PasswordMark returns the cluster ID that the datadir.HadPassword file should contain, given its current contents in
+// the first argument. Zero means no file. The file is created once the node has a password and the cluster is
+// protected, and is deleted when the node no longer has a password.
 func (p *Policy) PasswordMark(present, cluster [20]byte, stored *topology.Texts) [20]byte {
 	switch {
 	case !p.admins().guarded:
@@ -107,7 +107,7 @@ func (p *Policy) PasswordMark(present, cluster [20]byte, stored *topology.Texts)
 type Cluster struct {
 	Self        raft.NodeID
 	Topology    *topology.Topology
-	Connections func() []peer.Connection // this node's connections; called only if a requirement is missing
+	Connections func() []peer.Connection // returns this node's connections; called only when needed
 }
 
 // Changes returns the missing records that can be added without locking out any member. A connected member learns the
