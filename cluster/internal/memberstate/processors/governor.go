@@ -20,9 +20,9 @@ const (
 	maxCalm = time.Minute
 )
 
-// Update reports whether the member should use only one processor from now on, and whether that is a change. used is
-// the process's total CPU time so far. strained says whether a large value is in flight, which CPU time doesn't reveal
-// on a busy machine.
+// Update reports whether the member should use only one processor from now on, and whether that is a change. The
+// argument used is the process's total CPU time so far, and strained says whether a large value is in flight. That
+// always counts as busy, because on a loaded machine, CPU time doesn't reveal it.
 func (g *Governor) Update(now, used time.Duration, strained bool) (one, changed bool) {
 	before := g.one
 	busy := strained || float64(used-g.used) >= busyLoad*float64(now-g.now)
