@@ -9,7 +9,8 @@ import (
 
 // This file converts between stored definitions and the users, libraries and indexes that they represent.
 
-// UserChanges returns the changes that turn old into next. The rules contain password hashes, never passwords.
+// UserChanges returns the changes that turn the first set of users into the second. The ACL rules in them contain
+// password hashes, never passwords.
 func UserChanges(old, next *acl.Users) (changes []topology.TextChange) {
 	for _, u := range next.All() {
 		if before := old.Get(u.Name()); before != u && (before == nil || before.Rules() != u.Rules()) {

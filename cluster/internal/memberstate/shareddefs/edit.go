@@ -23,7 +23,7 @@ type Edit struct {
 
 	until   time.Duration
 	current bool   // this node has all definitions that the cluster had when the change arrived
-	offer   *offer // nil if no entry for this change can take effect
+	offer   *offer // the last entry computed for this change, or nil
 }
 
 // offer is the log entry proposed for a change. Its Node and Number fields distinguish it from other changes' entries.
@@ -130,7 +130,7 @@ func (e *Edit) compute(f Facts) Step {
 	e.offer = nil
 	changes, err := e.Changes()
 	if err != nil || len(changes) == 0 {
-		if !e.current { // rule 3 in doc.go
+		if !e.current { // the definitions may be stale; see rule 3 in doc.go
 			return Step{Action: Refresh}
 		}
 		return Step{Action: End, Err: err}
@@ -178,8 +178,8 @@ func (q *Queue) complete(version raft.Index, now time.Duration) Step {
 	return Step{Action: Complete, Version: version}
 }
 
-// Applied checks whether an entry that the meta group accepted at index is, or supersedes, the entry for the change in
-// progress. after is the resulting topology.
+// Applied handles an entry that the meta group has accepted at index, given the resulting topology. It records whether
+// that entry is the one proposed for the change in progress, or has superseded it.
 func (q *Queue) Applied(entry *topology.Entry, index raft.Index, after *topology.Topology) {
 	e := q.First()
 	if e == nil || e.offer == nil {

@@ -47,7 +47,7 @@ func (s *Store) WriteDue(k Kind, now time.Duration) bool {
 // WriteBegun records that a file is being written. Written or WriteFailed must follow.
 func (s *Store) WriteBegun(k Kind) { s.files[k].writing = true }
 
-// Written records that a kind's file now contains version.
+// Written records that a kind's file now contains the given version.
 func (s *Store) Written(k Kind, version raft.Index) { s.files[k] = file{version: version} }
 
 // WriteFailed records that a file could not be written.
@@ -67,7 +67,8 @@ func (s *Store) AtRest() bool {
 // Durable reports whether a restart would begin with at least this version.
 func (s *Store) Durable(k Kind, version raft.Index) bool { return s.files[k].version >= version }
 
-// Check returns the error for a client whose change produced version, if this node doesn't have that version yet.
+// Check returns an error if this node doesn't have the given version yet. The error is meant for the client whose
+// change produced that version.
 func (s *Store) Check(k Kind, version raft.Index) error {
 	if s.latest[k].Version >= version {
 		return nil
