@@ -84,7 +84,8 @@ func entry(kind topology.Kind, shards []int) *topology.Entry {
 // Applied records that an entry from Mark or Finish has taken effect.
 func (c *Coordinator) Applied(now time.Duration) { c.nextSurvey, c.moved = 0, now }
 
-// Proceeds reports whether splits are making progress.
+// Proceeds reports whether splits are making progress: a shard is splitting, and some split has begun or ended within
+// moves.CalmTime.
 func (c *Coordinator) Proceeds(f groups.Facts) bool {
 	marked := func(shard topology.Shard) bool { return shard.Splitting }
 	return f.Now-c.moved < moves.CalmTime && slices.ContainsFunc(f.Topology.Shards, marked)

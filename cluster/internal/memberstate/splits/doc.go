@@ -1,12 +1,12 @@
-// Package splits decides when a shard split starts, proceeds and ends. A cluster needs splits when it has more nodes
-// than its shards can occupy.
+// Package splits decides when a shard split starts, proceeds and ends. A cluster needs splits when it has too few
+// shards to spread evenly over its nodes.
 //
 //  1. The meta group's leader marks the shard in the topology, either for an operator's Request or because its
 //     Coordinator finds the shard too large.
 //  2. The shard's leader asks the members to divide their hash tables among the children, until all have done so. Its
 //     Sealer sets the pace.
-//  3. It flushes pending writes to the origins (backing databases), and appends the seal, the log entry at which all
-//     replicas split.
+//  3. That leader flushes pending writes to the origins (backing databases), and appends the seal, the log entry at
+//     which all replicas split.
 //  4. Once a child has had a leader, the Coordinator records the end of the split in the topology.
 //
 // Package groups learns of the children before the last step, so clients don't have to wait for the meta group.

@@ -37,7 +37,8 @@ func ParseRequest(t *topology.Topology, args []string) (r Request, refusal strin
 	if refusal != "" {
 		return Request{}, refusal
 	}
-	// Below level.Spread, the topology doesn't show the members' lists, so even FORCE has to ask them.
+	// Below level.Spread, the topology doesn't show the members' spread-keys lists, so even FORCE has to ask the
+	// members.
 	mayMissList := t.Level < level.Spread && !t.FixesSpread()
 	return Request{Shard: shard, NeedsSurvey: mayMissList || !force && !t.Shards[shard].Splitting, forced: force}, ""
 }
@@ -71,7 +72,7 @@ func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology
 	if used := s.Hazards[r.Shard]; len(used) == 0 || slices.Contains(used, EarlySpread) {
 		return objection
 	}
-	if len(t.Shards) == 1 { // the first split fixes the setting
+	if len(t.Shards) == 1 { // spread-keys can be changed only before the first split
 		objection += adviceSpread
 	}
 	if t.Level < level.Spread { // a node on an older release would show the keys to any user
@@ -80,8 +81,8 @@ func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology
 	return splitcheck.WithExample(objection, s.Examples[r.Shard])
 }
 
-// Check returns an error message, including its code, if the split could break any member's clients. Otherwise it
-// returns "".
+// Check returns an error message, including its code, if the split could break any member's clients, or "" otherwise.
+// FORCE overrides every objection except EarlySpread.
 func (r Request) Check(s *moves.Survey, members []topology.Member) string {
 	if slices.Contains(s.Hazards[r.Shard], EarlySpread) {
 		return "ERR " + EarlySpread

@@ -96,7 +96,7 @@ func (at *Attempt) Ended(why string, now time.Duration) {
 // Unblock records that no seal is blocking writes anymore.
 func (s *Sealer) Unblock() { s.busy = false }
 
-// obstacle returns the reason why the leader cannot seal a shard whose members are ready, or "".
+// obstacle returns the reason why the leader cannot seal a shard even if its members are ready, or "".
 func (s *Sealer) obstacle(f groups.Facts, shard int, stopping bool) string {
 	have, want := f.Reports[groups.Of(shard)].Config.Members, f.Topology.Shards[shard].Want
 	unwanted := func(m raft.Member) bool { return !slices.Contains(want, topology.Want{Node: m.Node, Voter: m.Voter}) }
