@@ -19,7 +19,8 @@ type Record struct {
 	Choice
 }
 
-// Encode returns the record as one line of text. It includes a checksum, because an edited list would hide keys.
+// Encode returns the record as one line of text. It includes a checksum, because with an edited list, the node would
+// look for keys in the wrong shards.
 func (r Record) Encode() []byte {
 	text := fmt.Appendf(nil, "%q %q %t", r.Cluster, r.List, r.Fixed)
 	return fmt.Appendf(text, " %08x\n", crc32.ChecksumIEEE(text))
