@@ -1,9 +1,9 @@
 // Package nodeports declares the optional methods of node.Cluster and node.Journal.
 //
 // Those two interfaces are public API, so adding a method would break the programs that implement them. Instead, a node
-// uses a type assertion to check whether its port also implements an interface from this package. Package cluster
-// asserts at compile time that its ports implement all of them. Otherwise, changing only one side would silently turn a
-// feature off.
+// uses a type assertion to check whether its Cluster or Journal also implements an interface from this package. Package
+// cluster asserts at compile time that its own implementations provide all of them. Otherwise, changing only one side
+// would silently turn a feature off.
 package nodeports
 
 import "time"
