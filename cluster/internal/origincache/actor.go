@@ -17,8 +17,8 @@ import (
 // during an outage and ramps the traffic back up while the origin recovers.
 //
 // Mailbox bounds: the shard actors limit the number of loads, and each load has at most one message in the mailbox.
-// Each shard actor and each backlog has one store in flight. The breaker limits probes, and maxChecks limits health
-// checks.
+// Each writeQueue and each backlog has at most one store in flight. The breaker limits probes, and maxChecks limits
+// health checks.
 type originActor struct {
 	engine  *Engine
 	ref     actor.Ref[originMessage]
@@ -27,10 +27,10 @@ type originActor struct {
 	port    origin.Origin
 	breaker origin.Breaker
 	waiting []*loadedKey // loads that have not been sent to the origin yet
-	size    int64        // size of the largest recent values; see measure
+	size    int64        // estimated size of the next loaded value; see measure
 	again   bool         // a beginAgain message is scheduled
 	stores  []*storeRequest
-	lastErr error // the error from the most recent failure
+	lastErr error // the most recent error that indicated an outage
 	guessed bool  // already warned that the expires_at column is used as the TTL without being configured
 	partial bool  // already warned that a value is missing rows or columns
 
@@ -41,12 +41,12 @@ type originActor struct {
 	briefest  time.Duration // the shortest TTL that the origin has given a value, or 0 if none
 	checks    int           // health checks in flight
 	probing   bool          // a probeAgain message is scheduled
-	suspect   bool          // the last load, store or check failed, so don't wait for idle time to check again
+	suspect   bool          // the origin may be failing, so check it without waiting until it is idle
 	verifying bool          // a probe is in flight to decide whether the origin is down; see keyEnded
 
 	leaving    bool  // ORIGIN REMOVE is waiting for the last writes; changed only while holding all shard actors
-	completing bool  // ORIGIN REMOVE is loading the keys that are not cached yet; changed like leaving
-	filled     int64 // the value of outdated when the last successful full ORIGIN FILL began; owned by the node actor
+	completing bool  // ORIGIN REMOVE is loading the uncached keys; changed only while holding all shard actors
+	filled     int64 // the outdated counter when the last successful full ORIGIN FILL began; owned by the node actor
 
 	// The following fields are shared with other actors.
 	failingSince atomic.Int64               // Unix milliseconds, or 0 if the origin is healthy; see noteFailing
@@ -54,16 +54,17 @@ type originActor struct {
 	example      atomic.Pointer[origin.Key] // the key of a cached value; non-nil if cachedUntil is set
 	warmed       atomic.Bool                // an ORIGIN FILL of all keys has been started
 	indexed      atomic.Bool                // a search index has needed one of the origin's keys
-	// gaps counts the times that keys may have left the cache other than by eviction or by becoming stale copies.
+	// gaps counts the events after which the cache may be missing some of the origin's keys, such as a flush. Evictions
+	// and values that become stale copies are not counted.
 	gaps    atomic.Int64
-	removed atomic.Bool  // see removal
+	removed atomic.Bool  // ORIGIN REMOVE has removed the origin
 	warned  atomic.Int64 // when warnLateRefusal last logged, or 0 if never
 
 	// Current errors, which other actors read for INFO and ORIGIN LIST. Each is nil if there is no such error.
 	down       atomic.Pointer[outage] // the origin is down
-	unstored   atomic.Pointer[outage] // the last store failed
+	unstored   atomic.Pointer[outage] // the last store failed, other than by a refusal
 	unfollowed atomic.Pointer[string] // why an origin with the follow option is not reporting changes
-	unreadable atomic.Pointer[string] // the configuration error that caused the last load to be rejected
+	unreadable atomic.Pointer[string] // the configuration error for which the origin rejects loads
 
 	// Statistics, which are also shared with other actors.
 	found, absent, failed atomic.Int64 // loads by result
@@ -99,7 +100,7 @@ func (wantedKey) toOrigin()  {}
 func (endedLoad) toOrigin()  {}
 func (originTask) toOrigin() {}
 
-// outage records when an origin went down, and with what error.
+// outage records when an origin went down or a store failed, and with what error.
 type outage struct {
 	since time.Duration
 	err   string
@@ -149,7 +150,8 @@ func (a *originActor) Receive(m originMessage) {
 	a.begin(now)
 }
 
-// begin passes the waiting loads to the origin, as many as the breaker allows.
+// begin passes the waiting loads to the origin, as many as the breaker and the memory budget allow. While the origin is
+// down, it fails them instead.
 func (a *originActor) begin(now time.Duration) {
 	for len(a.waiting) > 0 && !a.awaitsBudget(now) {
 		permission := a.breaker.Begin(now)
@@ -265,7 +267,8 @@ type endedStore struct{ *storeRequest }
 func (*storeRequest) toOrigin() {}
 func (endedStore) toOrigin()    {}
 
-// beginStores passes the waiting stores to the origin, as many as the breaker allows.
+// beginStores passes the waiting stores to the origin, as many as the breaker allows. While the origin is down, it
+// fails them instead.
 func (a *originActor) beginStores(now time.Duration) {
 	for len(a.stores) > 0 {
 		permission := a.breaker.Begin(now)
@@ -277,7 +280,7 @@ func (a *originActor) beginStores(now time.Duration) {
 		a.stores = a.stores[1:]
 		switch {
 		case permission != origin.Probe:
-		case len(m.writes) == 0: // the store itself is the probe
+		case len(m.writes) == 0: // an empty store has no key to probe, so it serves as the probe itself
 			permission = origin.Now
 		default:
 			a.witnesses.Wanted(m.writes[0].Key)
@@ -322,7 +325,8 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 // is no way to know whether the problem persists.
 const storeErrorTTL = 5 * time.Second
 
-// storeError returns the last store's error if it failed recently, or "" otherwise. Any actor may call it.
+// storeError returns the last store's error if it failed recently other than by a refusal, or "" otherwise. Any actor
+// may call it.
 func (a *originActor) storeError(now time.Duration) string {
 	if o := a.unstored.Load(); o != nil && now-o.since < storeErrorTTL+a.cfg.Timeout {
 		return o.err
@@ -346,7 +350,7 @@ type storeRequest struct {
 
 	refused int
 	err     error
-	unsent  bool // the origin is down and never received the writes
+	unsent  bool // the store failed, and the origin certainly never received the writes
 }
 
 // storePause is the delay before a failed store is retried.

@@ -90,8 +90,8 @@ func (a *originActor) probe(key origin.Key) {
 	a.port.Load(key, func(found origin.Found, err error) { a.mustSend(a.ref.Tell(endedProbe{key, found, err, false})) })
 }
 
-// check sends a health check if the origin has keys in the cache, and either has been idle for a while or failed its
-// last request.
+// check sends a health check if the origin has keys in the cache, and either has been idle for a while or may be
+// failing. It does nothing if the driver has no health check, or if stale values may not be served.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.lastEnded > a.checkGap()-origin.ProbeEvery

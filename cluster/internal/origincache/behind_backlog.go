@@ -36,10 +36,10 @@ type backlogs struct {
 	// origins lists the origins that the leader had configured when it wrote the current entry, up to the last one with
 	// `write behind`. A key belongs to the first origin whose pattern matches.
 	origins []preambleOrigin
-	words   string // the preamble that origins was parsed from
+	words   string // the entry's preamble, from which the list above was parsed; see preambleWords
 	leader  uint64 // a random ID, specific to this log, of the node that wrote the entry
 
-	leaders      []leaderOutboxes // the latest leader's outboxes, for each origin with `write through`
+	leaders      []leaderOutboxes // for each `write through` origin, the latest leader's outboxes (store sequences)
 	cleanupState cleanupState
 }
 
@@ -65,9 +65,9 @@ type preambleOrigin struct {
 // stored concurrently. A key's slot determines its partition, so changing this number could reorder a key's writes.
 const journalPartitions = 4
 
-// preambleWords encodes the origins for the preamble of log entries. The first word is leader, this node's random ID
-// for the log. One word per origin follows: its pattern, prefixed with + for `write behind` and - otherwise. The result
-// is nil if no origin has `write behind`.
+// preambleWords encodes the origins for the preamble of log entries. The first word is this node's random ID for the
+// log. One word follows for each origin, up to the last one with `write behind`: its pattern, prefixed with + for
+// `write behind` and - otherwise. The result is nil if no origin has `write behind`.
 func preambleWords(cfgs []config.Origin, leader uint64) (words [][]byte) {
 	for i, last := range cfgs {
 		if !last.Behind {
@@ -149,7 +149,8 @@ func (bs *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same 
 	w.Write = origin.Write{
 		Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload,
 	}
-	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // an unchanged TTL may belong only to the cached copy
+	// An unchanged TTL may belong only to the cached copy, so in that case the origin keeps the TTL that it has.
+	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0
 	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
 		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
 	}
@@ -199,7 +200,8 @@ func (bs *backlogs) add(pattern string, partition int) *backlog {
 //	backlog led      pattern 0 id number              see leaderOutboxes
 //	backlog cleaned  "" 0 term 0                      see cleanupState
 //
-// Once a write has reached the origin, its cached copy expires after ttl.
+// Once a write has reached the origin, its cached copy expires after about ttl, unless ttl is 0 or the key has a TTL of
+// its own.
 var recordCommand = entry.Record
 
 // Change applies a recordCommand. It returns false if the command is malformed.
@@ -221,7 +223,7 @@ func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, 
 	}
 	b := bs.find(string(args[2]), int(partition))
 	if b == nil {
-		return true // the shard has been cleared in the meantime
+		return true // the shard has been cleared in the meantime, or the record is a no-op
 	}
 	switch string(args[1]) {
 	case "arrived", "stored":
@@ -232,7 +234,8 @@ func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, 
 		}
 		for i, u := range last {
 			switch k := space.Layout().Key(u.Name); {
-			case u.Partial && u.Keep, space.IsFirm(&k): // mark the value as a copy of the origin's again
+			// Keep the deadline, but mark the value as matching the origin's.
+			case u.Partial && u.Keep, space.IsFirm(&k):
 				space.Loaded(&k, now)
 			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
 				// Add jitter so that values written together don't all expire together.
@@ -278,7 +281,7 @@ func (bs *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
 	return last
 }
 
-// unload deletes a key's cached copy, because the origin has a different value.
+// unload deletes a key's cached copy, because the origin may have a different value.
 func unload(space *cache.Space, key []byte, now cache.Millis) {
 	changeCopy(space, &cache.Unload, unloadCommand(key), now)
 }
