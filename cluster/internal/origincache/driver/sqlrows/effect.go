@@ -21,7 +21,7 @@ type Column struct {
 	HasDefault bool
 	Generated  bool // computed from other columns
 	Deadline   bool // holds the row's expiration time
-	Guessed    bool // expires is not set, so a Deadline column may really be an ordinary one
+	Guessed    bool // the expires option is not set, so a Deadline column may be an ordinary one
 }
 
 // Effect is what a write does to a column.
@@ -35,7 +35,7 @@ const (
 	Timed            // set to the key's expiration time
 )
 
-// Effect returns what w does to the column. given reports whether the written value includes the column.
+// Effect returns what w does to the column. The argument given says whether the written value includes the column.
 func (c Column) Effect(w *origin.Write, given bool) Effect {
 	switch {
 	case c.Generated:
@@ -45,7 +45,9 @@ func (c Column) Effect(w *origin.Write, given bool) Effect {
 	case c.Deadline && w.Retimes():
 		return Cleared
 	case !w.Changes([]byte(c.Name)):
-		return Untouched // even in a new row: the cached field may come from a deleted row
+		// A partial write skips its unchanged fields even in a new row, because their cached values may come from a
+		// deleted row.
+		return Untouched
 	case given:
 		return Assigned
 	case w.Partial, c.Deadline && !w.Keep && !c.Required && !c.Guessed, !c.Deadline && !c.HasDefault:

@@ -62,7 +62,7 @@ func (f Form) Check(columns []string) error {
 // SecondRow is the origin.Found.Warning for a query that returns several rows without the rows option.
 const SecondRow = "the query returns several rows, and the value has only the first; add the option rows, or LIMIT 1"
 
-// EqualNames returns the origin.Found.Warning for a query with two columns of the same name, or "".
+// DuplicateColumn returns the origin.Found.Warning for a query with two columns of the same name, or "".
 func EqualNames(columns []string) string {
 	for i, name := range columns {
 		if slices.Contains(columns[:i], name) {
