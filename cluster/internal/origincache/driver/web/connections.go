@@ -34,7 +34,7 @@ type connections struct {
 	began time.Time
 
 	mu      sync.Mutex
-	reached []endpoint // endpoints connected to, without duplicates; bounded by the DNS answers within maxAge
+	reached []endpoint // the distinct endpoints dialed; it stays small because a generation ends at maxAge
 }
 
 // endpoint is a host name and an address that it resolved to.

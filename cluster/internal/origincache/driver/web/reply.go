@@ -83,7 +83,8 @@ func (r *errorRecorder) Read(p []byte) (int, error) {
 }
 
 // freshness computes origin.Found's TTL and Firm from a reply's headers, as a shared cache would (RFC 9111, section
-// 4.2).
+// 4.2). ttl is 0 if the headers give no lifetime, and negative if the value must not be cached. firm means that the
+// value must not be served stale.
 func freshness(h http.Header, now time.Time) (ttl time.Duration, firm bool) {
 	const unusable = -1
 	ages := map[string]time.Duration{}

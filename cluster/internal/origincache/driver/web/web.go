@@ -38,10 +38,10 @@ type webOrigin struct {
 	open        context.Context // canceled when the origin is closed
 	close       context.CancelFunc
 	pause       atomic.Pointer[pause] // nil if the service has never sent Retry-After
-	noHEAD      atomic.Bool           // the service doesn't support HEAD
+	noHEAD      atomic.Bool           // the service has rejected HEAD, so checks use GET
 
-	// Loads run on long-lived workers, one per connection, because a new goroutine would have to grow its stack for
-	// every load.
+	// Loads run on long-lived workers, at most one per connection, because a new goroutine would have to grow its stack
+	// for every load.
 	mu      sync.Mutex
 	more    sync.Cond // signaled when a load is queued or the origin is closed
 	waiting []load    // queued loads; the caller bounds their number
@@ -110,8 +110,8 @@ func (o *webOrigin) Load(key origin.Key, done func(origin.Found, error)) {
 	o.more.Signal()
 }
 
-// work loads keys until the origin is closed. Loads are queued in deadline order, so a worker becomes free for each one
-// before its deadline, or soon after.
+// work loads keys until the origin is closed. A queued load needs no timer: the loads ahead of it have earlier
+// deadlines, so a worker becomes free for it by its own deadline, or soon after.
 func (o *webOrigin) work() {
 	for {
 		o.mu.Lock()
@@ -273,7 +273,8 @@ var (
 	// empty wildcard could lead to the list of all keys.
 	errNoPath error = origin.Refused{Reason: "the key leads to another path"}
 
-	// errSlash is the error for a key with a slash in its path. Many servers decode %2F before they route a request.
+	// errSlash is the error for a key that would put a slash or backslash into the URL's path. Escaping it is not
+	// enough, because many servers decode %2F before they route a request.
 	errSlash error = origin.Refused{Reason: "a star that stands in the path of a URL cannot match a slash or backslash; give the pattern a star for each segment"}
 )
 
@@ -298,7 +299,8 @@ func (o *webOrigin) target(key origin.Key) (string, error) {
 	return o.base + path, nil
 }
 
-// separators decodes the characters that give a path its structure, and the percent sign.
+// separators decodes the percent escapes that matter to hasDotSegment. It treats a backslash as a slash, and NUL as a
+// semicolon.
 var separators = strings.NewReplacer("%25", "%", "%2e", ".", "%2f", "/", "%5c", "/", "%3b", ";", "%20", " ", "%00", ";")
 
 // hasDotSegment reports whether some server might read a segment of path as "." or "..". A proxy and the server behind
