@@ -1,5 +1,5 @@
-// Package freshness enforces the guarantee of a followed origin: while the database is reachable, a cached value trails
-// its rows by at most the lag option, and is current after ORIGIN SYNC.
+// Package freshness enforces the guarantee of a followed origin, which is one that reports its changes. While the
+// database is reachable, a cached value trails its rows by at most the lag option, and is current after ORIGIN SYNC.
 //
 // [Barriers] and [Follower] extend the interfaces of package origin, independently of any database. The other types
 // make a node's decisions. Except for DueQueue, they take times from a clock that never jumps:
@@ -28,8 +28,8 @@
 //
 // # Design
 //
-// A marker in the Raft log would save the messages. But a replica may apply it at any later time, so only clocks could
-// tell which of its notifications the marker covers.
+// A marker in the Raft log could replace the Record and Vouch messages. But a replica may apply the marker at any later
+// time, so only clocks could tell which of its notifications the marker covers.
 //
 // When an origin lags, we repeatedly mark its keys as stale instead of shortening their TTLs. That also covers cached
 // misses, written values and EXPIRE, and doesn't change the TTLs that clients can see.

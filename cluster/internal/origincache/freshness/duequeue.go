@@ -5,10 +5,10 @@ import "container/list"
 // DueQueue schedules background work for keys, such as a reload after an outage. A timer per key would cost too much,
 // and scanning the cache would take too long, so each expiration cycle takes the due keys from this queue instead.
 //
-// All keys in a queue have the same delay, so it is a FIFO and needs no heap. It holds each key at most once. Times are
-// in Unix milliseconds. Limit must be set, and a DueQueue must not be copied after first use.
+// It is a FIFO rather than a heap, so a key that is due still waits for the keys ahead of it. It holds each key at most
+// once. Times are in Unix milliseconds. Limit must be set, and a DueQueue must not be copied after first use.
 type DueQueue struct {
-	Limit int // maximum memory, in bytes
+	Limit int // the queue is full once it uses this many bytes
 
 	order  list.List // of DueKey
 	places map[string]*list.Element
@@ -61,7 +61,7 @@ func (q *DueQueue) Remove(key string) {
 	}
 }
 
-// Next removes and returns the first key. It returns false if none is due.
+// Next removes and returns the first key. It returns false if the queue is empty, or that key is not due yet.
 func (q *DueQueue) Next(now int64) (first DueKey, due bool) {
 	if q.order.Len() == 0 {
 		return first, false

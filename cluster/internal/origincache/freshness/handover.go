@@ -65,7 +65,7 @@ func (s *Recordings) Vouch(p Part, token uint64) {
 	}
 }
 
-// Changed records a changed key, which must not be modified afterwards.
+// Changed records a changed key. It does not copy the key, so the caller must not modify it afterwards.
 func (s *Recordings) Changed(origin, slot int, key []byte) {
 	for _, r := range s.all {
 		if r.covers(Part{origin, slot, slot + 1}) {

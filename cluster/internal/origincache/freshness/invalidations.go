@@ -43,7 +43,7 @@ func (r Reason) String() string { return reasons[r].name }
 // Cause describes the reason in a clause that can follow "because".
 func (r Reason) Cause() string { return reasons[r].cause }
 
-// A reason counts as repeating if its last repeats occurrences lie within repeatWindow, and the latest was less than
+// A reason counts as repeating if it has occurred at least repeats times within repeatWindow, most recently less than
 // repeatPause ago.
 const (
 	repeats      = 5

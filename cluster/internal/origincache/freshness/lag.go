@@ -10,8 +10,8 @@ const (
 )
 
 // Lag enforces the lag option. If an origin's notifications were late or missing, the cache would serve stale values
-// until they expired. So Lag measures how far behind the notifications are, and requests a purge before any value
-// exceeds the limit.
+// until they expired. So Lag measures how far behind the notifications are, and requests a purge before any value can
+// be out of date by more than the limit.
 //
 // A probe is a call to Barriers.CatchUp, and a purge marks all of the origin's keys as stale. At most one of each is in
 // flight.
@@ -20,7 +20,7 @@ type Lag struct {
 
 	current time.Duration // all changes before this time have been reported
 	probed  time.Duration // when the last probe began
-	owed    time.Duration // when the first probe after current began; only valid if owes is set
+	owed    time.Duration // when the first probe since the last successful one began; valid if pending is set
 	took    time.Duration // duration of the last successful probe
 	purged  time.Duration // when the last purge began
 

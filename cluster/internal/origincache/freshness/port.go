@@ -18,8 +18,8 @@ type Barriers interface {
 	// processing it.
 	Sync(done func(error))
 
-	// CatchUp is like Sync, but a node calls it every second, so it should not write to the database. It may miss
-	// commits that the database has not flushed yet.
+	// CatchUp is like Sync, but a node calls it about once a second, so it should not write to the database. It may
+	// miss commits that the database has not flushed yet.
 	CatchUp(done func(error))
 }
 
@@ -55,15 +55,18 @@ func ChangedAll(f origin.Follower, why Reason, done func()) {
 type Handover interface {
 	// Record starts recording the notifications for a shard's keys.
 	Record(shard int, token uint64, done func())
-	// Prove runs on the leader. It passes done the patterns of the origins whose barriers complete within limit.
+	// Prove runs a barrier for each followed origin, on the shard's leader. It calls done with the patterns of the
+	// origins whose barriers complete within limit.
 	Prove(shard int, limit time.Duration, done func(patterns []string))
 	// Vouch delivers the result of a Prove that started after the Record call with this token had finished.
 	Vouch(shard int, token uint64, patterns []string, done func())
 }
 
-// IrregularKeys is a followed origin whose rows may have several keys, such as ann and Ann.
+// IrregularKeys is a followed origin in which several keys may match one row, such as ann and Ann under a
+// case-insensitive collation.
 type IrregularKeys interface {
-	// Irregular returns a predicate for the keys that are only invalidated by the node that loaded them, or nil if
-	// there are none. A new leader must not keep these keys, even after a planned Handover.
+	// Irregular returns a predicate for the keys that cannot be derived from a changed row, or nil if there are none.
+	// Only the node that loaded such a key knows to invalidate it, so a new leader must not keep it, even after a
+	// planned Handover.
 	Irregular() func(key []byte) bool
 }

@@ -16,8 +16,8 @@ import (
 // different order each time, so two correct results may differ. Unordered says where a query's order is unspecified,
 // and its Digest ignores the order there.
 type Unordered struct {
-	Rows       bool // the order of the result's rows
-	Aggregates bool // the order of any JSON array within a row
+	Rows       bool // the result's rows may be in any order
+	Aggregates bool // the JSON arrays within a row may be in any order
 }
 
 var (

@@ -70,7 +70,8 @@ const (
 	Wrong
 )
 
-// Judge compares a loaded value with the value that is now cached.
+// Judge compares the digest of a loaded value with c.Cached. The argument cached is the digest of the value that is in
+// the cache now, which shows whether the key has changed during the check.
 func (c *Check) Judge(loaded, cached Digest) Verdict {
 	switch {
 	case loaded == c.Cached:
