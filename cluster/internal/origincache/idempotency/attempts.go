@@ -13,8 +13,8 @@ import (
 	"duva/cluster/origin"
 )
 
-// patience is how long a write is retried after its first Conflict. After that the write is refused, so that a real
-// conflict cannot block the queue.
+// conflictTimeout is how long a write is retried after a Conflict that may mean "still in progress". After that the
+// write is refused, so that a real conflict cannot block the queue.
 const patience = 30 * time.Second
 
 // Unanswered is the error for an attempt that the service may still be running.
@@ -25,7 +25,7 @@ func (u Unanswered) Error() string { return u.Reason.Error() }
 // Unwrap returns the reason.
 func (u Unanswered) Unwrap() error { return u.Reason }
 
-// Conflict is a refusal, unless an earlier attempt is still running.
+// Conflict is the error for a 409 reply. It counts as a refusal, unless an earlier attempt may still be running.
 type Conflict struct {
 	origin.Refused
 	Resent bool // the connection broke, and the driver resent the request
