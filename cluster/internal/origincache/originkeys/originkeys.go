@@ -1,5 +1,5 @@
 // Package originkeys says how a key from an RDB file or another server relates to the origins. Such a key is an old
-// copy, not a client's write, so startup, takeover, restore and import must not send it to its origin.
+// copy, not a client's write, so loading, restoring or importing it must not send it to its origin.
 package originkeys
 
 import (
@@ -44,8 +44,8 @@ func (l *Lines) Receives(db int, key []byte) bool {
 	return line != nil && writes(line)
 }
 
-// Owns reports whether only key's origin knows its current value. An old copy would overwrite that value, or has missed
-// change notifications.
+// Owns reports whether key has an origin that receives writes or is followed. An old copy of such a key is unsafe,
+// because it could overwrite the origin's value, or may have missed change notifications.
 func (l *Lines) Owns(db int, key []byte) bool {
 	line := l.Of(db, key)
 	return line != nil && owns(line)
