@@ -1,5 +1,5 @@
-// Package outbound provides what all outgoing connections share: I/O that a context can interrupt, errors without
-// socket addresses, certificate loading, and a Redis client.
+// Package outbound provides helpers for outgoing connections: I/O that a context can interrupt, errors without socket
+// addresses, certificate loading, and a Redis client.
 package outbound
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// ConnectTime is the timeout for opening a connection. Tests raise it.
+// ConnectTime is the timeout for opening a connection, and for short administrative requests. Tests raise it.
 var ConnectTime = 5 * time.Second
 
 // IdleBytes is the largest input buffer that an idle connection may keep.
@@ -24,7 +24,9 @@ type Conn struct {
 	Running       context.Context // canceling it interrupts all I/O
 	stopInterrupt func() bool     // undoes Interrupt
 	Opened        time.Time
-	Used          bool // the connection has completed a pipeline, or has been idle
+	// Used means that the connection has served a request or has waited in a pool. If it then fails, it may just have
+	// gone stale, so a retry on a new connection is worthwhile.
+	Used bool
 
 	// Abandoned means that the peer may still be working on a request, for example after a timeout.
 	Abandoned atomic.Bool
@@ -111,7 +113,7 @@ func Reason(err error) error {
 // Past is a deadline that interrupts I/O immediately.
 var Past = time.Unix(1, 0)
 
-// Interrupt arranges for nc's I/O to fail when ctx is canceled. stop is as for context.AfterFunc.
+// Interrupt arranges for nc's I/O to fail when ctx is canceled. Calling stop undoes that; see context.AfterFunc.
 func Interrupt(ctx context.Context, nc net.Conn) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { _ = nc.SetDeadline(Past) })
 }

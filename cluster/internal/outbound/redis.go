@@ -31,7 +31,7 @@ type RedisServer struct {
 // TLS, and the parameters cacert, cert, key and insecure work like the redis-cli options.
 func ParseRedisURL(text string) (*RedisServer, error) {
 	u, err := url.Parse(text)
-	if err != nil || strings.Contains(u.Host, "=") { // as in host,password=secret
+	if err != nil || strings.Contains(u.Host, "=") { // "=" suggests the form host,password=secret
 		return nil, errors.New("the URL is wrong") // err would reveal the password
 	}
 	host, port := cmp.Or(u.Hostname(), "127.0.0.1"), cmp.Or(u.Port(), "6379")
@@ -109,7 +109,7 @@ type RedisConn struct {
 // not with the lengths that the server announces.
 func (c *RedisConn) Reply() (resp.Value, error) { return c.replyWithin(math.MaxInt) }
 
-// maxAdminReplyBytes limits the reply to a command about the server itself, such as INFO.
+// maxAdminReplyBytes limits the replies that Ask and Ping accept. A longer reply is an error.
 const maxAdminReplyBytes = 1 << 20
 
 // replyWithin is like Reply, but fails if more than limit bytes arrive without completing the reply.
@@ -141,8 +141,8 @@ func (c *RedisConn) More() error {
 	return c.Fill()
 }
 
-// Do sends a command and returns its reply, which may be an error reply, and has no size limit. The deadline may be
-// zero.
+// Do sends a command and returns its reply, which may be an error reply, and has no size limit. A zero deadline means
+// no timeout.
 func (c *RedisConn) Do(deadline time.Time, args ...string) (resp.Value, error) {
 	err := c.Send(resp.AppendCommandString(nil, args...), deadline)
 	var scanner resp.Scanner // Reply alone would decode a long array from the start after every read
@@ -189,8 +189,8 @@ func (c *RedisConn) Tidy() {
 	c.In = append(c.Buf[:0], c.In...)
 }
 
-// AppendFetch appends the commands that read a key's TTL and value. read is DUMP, or another command that returns the
-// value as one string. ReadFetch reads the replies.
+// AppendFetch appends the commands that read a key's TTL and value. The argument read is DUMP, or another command that
+// returns the value as one string. ReadFetch reads the replies.
 func AppendFetch(b []byte, read string, key []byte) []byte {
 	return resp.AppendCommand(resp.AppendCommand(b, []byte("PTTL"), key), []byte(read), key)
 }
@@ -237,7 +237,7 @@ func RedisError(text string) error {
 	return origin.Refused{Reason: text}
 }
 
-// Exchange sends n commands to a node, and returns the raw replies and their size. If they exceed limit bytes, it
+// Exchange sends n commands to a server, and returns the raw replies and their size. If they exceed limit bytes, it
 // returns only the size.
 func Exchange(nc net.Conn, commands []byte, n, limit int) (answer []byte, size int, err error) {
 	if _, err := nc.Write(commands); err != nil {

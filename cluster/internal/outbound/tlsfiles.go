@@ -90,7 +90,7 @@ func (f TLSFiles) read(own keyFiles) (tls.Certificate, *x509.CertPool, error) {
 	return pair, poolOf(roots), err
 }
 
-// intermediates returns the certificate chain above last, without the root.
+// intermediates returns the chain of cert's issuers, without the root.
 func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (chain [][]byte) {
 	for range authorities { // bounded, in case of a cycle
 		at := slices.IndexFunc(authorities, func(c *x509.Certificate) bool {
