@@ -42,7 +42,7 @@ var commands = map[string]struct {
 }{
 	"sentinel":     {2, false, (*Session).sentinel},
 	"hello":        {1, false, (*Session).hello},
-	"auth":         {2, false, func(_ *Session, r *request) { r.out.OK() }}, // as for a user with nopass
+	"auth":         {2, false, func(_ *Session, r *request) { r.out.OK() }}, // any password is accepted
 	"client":       {2, false, (*Session).client},
 	"info":         {1, false, (*Session).info},
 	"role":         {1, false, (*Session).role},
@@ -106,7 +106,7 @@ func (s *Session) proto() int8 {
 
 func (s *Session) subscriptions() int { return len(s.channels) + len(s.patterns) }
 
-// listens reports whether the client is subscribed in RESP2, where it cannot tell replies from messages.
+// subscribedInRESP2 reports whether the client is subscribed in RESP2, where it cannot tell replies from messages.
 func (s *Session) listens() bool { return !s.resp3 && s.subscriptions() > 0 }
 
 // sentinel: SENTINEL subcommand [argument ...]
@@ -159,7 +159,7 @@ func (s *Session) client(r *request) {
 		r.out.OK()
 	case len(r.args) > 2 && is("tracking", len(r.args)), is("no-touch", 3), is("no-evict", 3), is("capa", 3):
 		r.out.OK() // this port has no keys, so these are no-ops
-	case is("setinfo", 4): // no command on this port shows the library info
+	case is("setinfo", 4): // ignored, because no command on this port shows the library info
 		r.out.OK()
 	default:
 		r.out.Error(fmt.Sprintf("ERR unknown subcommand '%.128s'. The sentinel-port has CLIENT ID, GETNAME, SETNAME and SETINFO.", r.args[1]))
