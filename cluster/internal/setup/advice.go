@@ -41,7 +41,8 @@ func (p *plan) advice(dir string) string {
 			stops = append(stops, "duva "+settings+" --do SHUTDOWN SAVE")
 		}
 		for _, name := range o.written {
-			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile { // its duva.conf may have been edited
+			// Don't overwrite duva.conf, which the operator may have edited on the node's machine.
+			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile {
 				updates = append(updates, "scp -p "+in(name)+" "+shellWord(machine+o.folder()+"/"))
 			}
 		}

@@ -17,9 +17,9 @@ import (
 
 const (
 	day           = 24 * time.Hour
-	authorityLife = 30 * 365 * day // a new CA would require changing every client
+	authorityLife = 30 * 365 * day // long, because a new CA would require changing every client
 	nodeLife      = 730 * day      // Apple systems reject more than 825 days
-	renewBefore   = 90 * day       // well before the certificate-ends finding appears
+	renewBefore   = 90 * day       // well before a server starts to warn about the expiry
 	backdating    = day            // for machines whose clocks are behind
 )
 

@@ -18,7 +18,7 @@ type deployment struct {
 	mode  string // "replicated" or "cluster"; "" if standalone, or if a later run omits the flag
 	nodes []node
 	names []string      // extra names for the certificates
-	lines []config.Pair // the additional settings
+	lines []config.Pair // the additional settings, which go into every node's duva.conf
 	bind  []string      // the value of bind in lines, or nil if each node gets its own
 }
 
@@ -33,8 +33,8 @@ type node struct {
 var reserved = strings.Fields(`tls-port tls-cert-file tls-key-file tls-key-file-pass tls-ca-cert-file
 	tls-cluster cluster-secret-file cluster-port cluster-announce-ip cluster-announce-port cluster-announce-hostname`)
 
-// describe returns the deployment that the flags, or the lines of init.conf, ask for. first is true if no earlier run
-// has set up any nodes.
+// describe returns the deployment that the flags, or the lines of init.conf, ask for. The argument first is true if no
+// earlier run has set up any nodes.
 func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	if cfg.Replicated {
 		d.mode = "replicated"
@@ -126,7 +126,7 @@ func parseHost(host string) (_ string, usable bool) {
 	return host, hostName.MatchString(host)
 }
 
-// union returns list with the items that it does not contain yet appended.
+// union appends the items that are not already in list. It never modifies list's backing array.
 func union(list []string, further ...string) []string {
 	for _, item := range further {
 		if !slices.Contains(list, item) {
@@ -154,7 +154,7 @@ func (d deployment) neighbours(n node) []node {
 	return slices.DeleteFunc(slices.Clone(d.nodes), func(o node) bool { return o.host != n.host && !n.isLocal() })
 }
 
-// given returns the value of an additional setting, or "".
+// setting returns the value of an additional setting, or "".
 func (d deployment) given(name string) (value string) {
 	for _, line := range d.lines {
 		if line.Name == name {
@@ -167,7 +167,7 @@ func (d deployment) given(name string) (value string) {
 // address returns the address for clients.
 func (n node) address() string { return net.JoinHostPort(n.host, n.port) }
 
-// hasOwnPeerPort reports whether the cluster port is not the default.
+// hasCustomPeerPort reports whether the cluster port is not the default.
 func (n node) hasOwnPeerPort() bool {
 	return config.PeerAddress(n.address()) != net.JoinHostPort(n.host, n.peerPort)
 }
@@ -313,7 +313,8 @@ func (d deployment) record() []byte {
 	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
 }
 
-// furtherLines formats the additional settings. Origins come last, because a ttl below one would look like its option.
+// additionalLines formats the additional settings. The origin lines come last, because a setting such as ttl could be
+// mistaken for an option of an origin line above it.
 func (d deployment) furtherLines() string {
 	var others, origins string
 	for _, line := range d.lines {
@@ -326,7 +327,7 @@ func (d deployment) furtherLines() string {
 	return others + origins
 }
 
-// settings returns the contents of a node's duva.conf. join lists the nodes at which it looks for its cluster.
+// settings returns the contents of a node's duva.conf. The argument join holds the nodes for its join setting.
 func (d deployment) settings(n node, join []node, httpPort int) []byte {
 	preset := func(comment, name, value string) string {
 		if d.given(name) != "" {
@@ -351,7 +352,7 @@ requirepass-file %s
 		certificateFile, keyFile, rootsFile, passwordFile)
 	text += preset("", "tls-auth-clients", "no")
 	text += preset("\n# HTTP port for the console, metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
-	if d.given("http-port") == "" { // redis_exporter uses the same default port
+	if d.given("http-port") == "" { // the default port may be taken by redis_exporter
 		text += preset("# The leading dash lets the server start even if that port is in use.\n", "http-bind",
 			"-127.0.0.1")
 	}
@@ -375,8 +376,9 @@ func (d deployment) clusterLines(n node, join []node) string {
 	return text
 }
 
-// bindLine returns a node's bind line, or "" if the additional settings include one. A node with a host name listens on
-// all addresses, because on its own machine the name may resolve to 127.0.1.1, or to a gateway's address.
+// bindLine returns a node's bind line, or "" if the additional settings include one. A node with a host name other than
+// localhost listens on all addresses, because on its own machine the name may resolve to 127.0.1.1, or to a gateway's
+// address.
 func (d deployment) bindLine(n node) string {
 	switch {
 	case d.bind != nil:

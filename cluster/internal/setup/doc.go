@@ -21,10 +21,11 @@
 // A run plans all files before it writes the first one, so a mistake changes nothing. It replaces each file atomically,
 // in the order of the plan. After a crash or a full disk, the same command therefore picks up where it stopped.
 //
-// The original secrets are written before init.conf, so a directory without that file has not handed out any secret
-// yet. A run generates secrets only in such a directory, except for the cluster.secret of a server that becomes a
-// cluster. A renewed certificate keeps its key, so a running node needs only one new file and never sees a mismatched
-// pair.
+// The first run writes the original secrets, then init.conf, and only then the copies. So a directory without init.conf
+// has not handed out any secret yet. A run generates the CA and the secrets only in such a directory, except for the
+// cluster.secret of a server that becomes a cluster.
+//
+// A renewed certificate keeps its key, so a running node needs only one new file and never sees a mismatched pair.
 //
 // Later runs take the settings from init.conf, because operators move and edit the nodes' folders. For the same reason,
 // the advice lists the changed lines of a duva.conf rather than a command that would overwrite it on its machine.

@@ -18,7 +18,7 @@ import (
 	"duva/config"
 )
 
-// File names. A node's folder may also be its dir, so none of these may clash with a server's data files.
+// File names. A node's folder may also be its data directory, so none of these may clash with a server's data files.
 const (
 	recordFile      = "init.conf"
 	authorityFile   = "ca.key"
@@ -71,7 +71,7 @@ type planner struct {
 
 	deployment deployment
 	known      []node // the nodes of this run and of the previous one
-	regroups   bool   // every node's join must be updated to list all current nodes
+	regroups   bool   // every node's join setting must be updated to list all current nodes
 	authority  authority
 	originals  map[string][]byte // contents of the files that are copied to several folders, by name
 }
@@ -91,9 +91,11 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	if first {
 		p.write(recordFile, d.record())
 	}
-	// An added node's join lists only the earlier nodes. If it listed itself, it could create a second cluster while
-	// they are creating theirs. But once an earlier node has left, the old list can no longer create a cluster, so
-	// every node gets the full new list.
+	// The join setting of an added node normally lists only the nodes from earlier runs. If the node listed itself too,
+	// it could create a second cluster while the earlier nodes are still creating theirs.
+	//
+	// Every node gets the full new list in two cases: a standalone server becomes a cluster, or an earlier node has
+	// left, so that the nodes in the old list can no longer create a cluster.
 	stay := earlier.common(d)
 	p.known = slices.Concat(earlier.nodes, d.nodes)
 	p.regroups = p.grows || len(stay) < len(earlier.nodes)
@@ -124,7 +126,8 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	return p.plan, p.err
 }
 
-// settle determines p.deployment, and returns the deployment from earlier runs. On the first run, they are the same.
+// resolveDeployment sets p.deployment, and returns the deployment from earlier runs. On the first run, they are the
+// same.
 func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, err error) {
 	asked, err := describe(cfg, first)
 	if err != nil {
@@ -243,13 +246,13 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 		text, err := p.read(name)
 		p.fail(err)
 		switch pair, err := tls.X509KeyPair(text, keyText); {
-		case err != nil: // the certificate is corrupt, or its key was lost
+		case err != nil: // the certificate is corrupt, or its key was lost, so issue a new one
 		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
 			p.fail(fmt.Errorf("the CA in %s did not sign %s: restore the original CA file",
 				authorityFile, name))
 		default:
 			old := hostsIn(pair.Leaf)
-			hosts = union(old, hosts...) // clients may rely on any of them
+			hosts = union(old, hosts...) // keep the old names, because clients may rely on them
 			lasts := pair.Leaf.NotAfter.Sub(p.now) > renewBefore && !p.now.Before(pair.Leaf.NotBefore)
 			if lasts && len(hosts) == len(old) {
 				return pair.Leaf.NotAfter

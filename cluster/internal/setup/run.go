@@ -16,7 +16,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// ErrRefused is wrapped in the error from a run whose flags are invalid or inconsistent with the directory.
+// ErrRefused is wrapped in the error from a run that cannot make a plan, for example because its flags are invalid or
+// inconsistent with the directory.
 var ErrRefused = errors.New("nothing was written")
 
 // Run implements --init.

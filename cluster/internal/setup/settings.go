@@ -23,7 +23,7 @@ var (
 	listItem     = regexp.MustCompile(`[^\s,"']+`)
 )
 
-// values returns the items in the last line of a node's duva.conf that matches line.
+// values returns the items in the last line of a node's duva.conf that matches the given pattern.
 func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
 	text, _ := p.read(path.Join(n.folder(), settingsFile)) // a new node has no such file
 	for _, match := range line.FindAllSubmatch(text, -1) {
@@ -32,7 +32,7 @@ func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
 	return items
 }
 
-// ownTargets returns the addresses in a node's join that belong to neither this run nor the previous one.
+// unknownTargets returns the addresses in a node's join setting that belong to neither this run nor the previous one.
 func (p *planner) ownTargets(n node) []string {
 	targets := p.values(n, joinLine)
 	if len(targets) == 2 && !strings.Contains(targets[1], ":") { // a host and a port, as in replicaof
@@ -44,7 +44,8 @@ func (p *planner) ownTargets(n node) []string {
 	})
 }
 
-// planSettings gives a node a duva.conf. In an existing file, it changes only the lines that it returns.
+// planSettings gives a node a duva.conf. If the file already exists, it updates at most the cluster settings, and
+// returns the changed lines.
 func (p *planner) planSettings(n node, join []node) (changed string) {
 	d, name := p.deployment, path.Join(n.folder(), settingsFile)
 	if !p.has(name) {
@@ -71,7 +72,8 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 	}
 	old, err := p.read(name)
 	p.fail(err)
-	// Listing a node twice is harmless, but if one were missing, a restore could form two clusters.
+	// Keep the addresses that the operator added to join. Listing a node twice is harmless, but if one were missing, a
+	// restore could form two clusters.
 	changed = "join " + joinList(join)
 	text := joinLine.ReplaceAllLiteral(old, []byte(strings.Join(union([]string{changed}, own...), ",")))
 	if p.grows {
@@ -122,7 +124,8 @@ func (p *planner) copyNamedFiles(n node) {
 	}
 }
 
-// ofMachine lists the settings that new nodes do not inherit from an existing server, in addition to the reserved ones.
+// notInherited lists the settings that new nodes do not inherit from an existing server, in addition to the reserved
+// ones.
 var ofMachine = strings.Fields(`bind port dir http-port http-bind availability-zone logfile pidfile unixsocket
 	requirepass replicated cluster join`)
 
