@@ -12,10 +12,13 @@ type Choice struct {
 	Doubt    string `json:"doubt,omitempty"` // why the operator may prefer another backup, if there is a reason
 }
 
-// Choose returns the newest backup, but skips owners whose last backup is empty, because a supervisor may restart a
-// server without its disk before anyone can restore it. If such an owner once had more than half as many keys as its
-// predecessor, its backup from before the loss is chosen. An owner is the cluster or standalone server that took a
-// backup. Choose returns an error if the operator has to decide.
+// Choose returns the backup to restore, which is normally the newest. It returns an error if the operator has to
+// decide.
+//
+// A supervisor may restart a server without its disk before anyone can restore it, and that server then takes empty
+// backups. So Choose skips each owner (a cluster or standalone server) whose last backup is empty, unless all are. If a
+// skipped owner's BeforeLoss backup has more than half as many keys as the backup found this way, Choose returns the
+// BeforeLoss backup instead.
 func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	var empty Manifest // the newest empty backup
 	var lost []Content // the skipped owners' backups from before their loss, newest first
@@ -47,7 +50,7 @@ func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	}
 }
 
-// firstAbove returns the first of backups that still exists and has more than the given number of keys.
+// firstAbove returns the first of the given backups that still exists and has more than the given number of keys.
 func (c Catalog) firstAbove(keys int64, backups []Content) (Name, bool) {
 	for _, b := range backups {
 		at := slices.IndexFunc(c.complete, func(n Name) bool { return n.Data() == b.File })
@@ -84,8 +87,8 @@ func (c Content) lostSuccessor(strays []string) string {
 	return ""
 }
 
-// doubt returns a warning about the first of others that has at least twice as many keys as c, or that is newer and has
-// more than half as many. It returns "" if there is none.
+// doubt returns a warning about the first of the other backups that has at least twice as many keys as c, or that is
+// newer and has more than half as many. It returns "" if there is none.
 func (c Content) doubt(others ...Content) string {
 	for _, o := range others {
 		if o.Keys > 0 && c.Keys <= o.Keys/2 || o.Keys > c.Keys/2 && o.Time().After(c.Time()) {

@@ -16,7 +16,7 @@ const MaxManifestBytes = 64 << 20
 // ErrDamaged is returned for a manifest that cannot be used.
 var ErrDamaged = errors.New("the manifest is damaged")
 
-// Manifest describes an RDB file that has been verified by reading it back from the store. It is stored as JSON.
+// Manifest describes an RDB file written by a scheduled backup or by --recover. It is stored as JSON.
 type Manifest struct {
 	Content
 	Bytes  int64  `json:"bytes"`
@@ -63,11 +63,11 @@ func (c Content) Time() time.Time {
 	return name.Time
 }
 
-// lossTime is how long a loss takes precedence over later, much smaller losses. After a FLUSHALL, the few keys that
-// clients write back can easily halve again.
+// lossTime is how long BeforeLoss is protected from being replaced by a backup with at most half as many keys. After a
+// FLUSHALL, the few keys that clients write back can easily halve again, which must not hide the real loss.
 const lossTime = 7 * day
 
-// Follow sets BeforeLoss from the previous backup's manifest, which is zero if there is none.
+// InheritLoss sets BeforeLoss from the previous backup's manifest, which is zero if there is none.
 func (m *Manifest) Follow(previous Manifest) {
 	held := previous.BeforeLoss
 	m.BeforeLoss = held

@@ -10,8 +10,9 @@ type Retention struct {
 	Days   int // also keep the last backup of this many earlier UTC days, not counting days without one
 }
 
-// Expired returns the backups to delete now that last has been taken. It considers only backups with the same owner
-// (cluster or standalone server), and returns nothing unless last is that owner's newest backup in the catalog.
+// Expired returns the backups to delete after a new one, whose manifest is last. It considers only backups with the
+// same owner (cluster or standalone server), and spares last.BeforeLoss. It returns nothing unless the new backup is
+// that owner's newest in the catalog.
 func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
 	name, _ := ParseName(last.File)
 	own, days := c.Of(name.Owner), 0
@@ -30,8 +31,8 @@ func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
 	return expired
 }
 
-// Leftovers returns the files left by an owner's interrupted backups and deletions. It spares a file that another node
-// may still be verifying, and that would then become the newest backup.
+// Leftovers returns the files left by an owner's interrupted backups and deletions. It spares a file that is less than
+// a day old and is numbered no lower than the newest backup, because another node may still be verifying it.
 func (c Catalog) Leftovers(owner string, now time.Time) (files []string) {
 	last := c.lastNumber(owner)
 	for _, file := range c.strays {

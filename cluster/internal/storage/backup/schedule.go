@@ -2,7 +2,8 @@ package backup
 
 import "time"
 
-// Due reports whether the current period has no backup yet. Periods that divide a day evenly start at midnight UTC.
+// Due reports whether the current period has no backup yet, given the time of the last backup and the length of a
+// period. Periods that divide a day evenly start at midnight UTC.
 func Due(last, now time.Time, every time.Duration) bool {
 	return !last.Truncate(every).Equal(now.Truncate(every))
 }

@@ -9,8 +9,9 @@ import (
 // Setup is the state of a server or cluster that is not in an RDB file. It is stored only in manifests, so downloading
 // an RDB file never reveals it.
 type Setup struct {
-	Users    []Item `json:"users,omitempty"`    // their rules include password hashes
-	Settings []Item `json:"settings,omitempty"` // shared settings; a name may repeat, once per node's Start
+	Users []Item `json:"users,omitempty"` // their rules include password hashes
+	// shared settings; --recover may list one several times, with each node's Start
+	Settings []Item `json:"settings,omitempty"`
 
 	// StoredUsers means that the cluster stored its own users, so the configured users had no effect and their Start is
 	// unknown. Only --recover sets it. The default user followed requirepass, unless StoredDefault is also set.
@@ -41,10 +42,11 @@ func Items(start, now map[string]string) (all []Item) {
 	return all
 }
 
-// Lacking returns the items that a new server with the given startup values must restore. If it starts with a different
-// value than its predecessor did, someone has edited the configuration, and the edit wins. A backup therefore never
-// reverts a new password. A configuration with no user except default is assumed to have been lost with the disk,
-// rather than edited.
+// Missing returns the items that a new server with the given startup values must restore.
+//
+// If an item's startup value differs from its Start, someone has edited the configuration. The edit wins, so that a
+// backup doesn't revert a new password. However, if the configuration has no user except default, the other users are
+// assumed to have been lost with the disk, and are restored.
 func Lacking(items []Item, start map[string]string) []Item {
 	return slices.DeleteFunc(slices.Clone(items), func(item Item) bool {
 		own, has := start[string(item.Name)]
