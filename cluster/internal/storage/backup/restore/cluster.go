@@ -37,7 +37,7 @@ type job struct {
 	reported time.Time
 	reached  int64 // the most bytes that any attempt has restored
 
-	prepared bool     // retries leave the settings alone, as an operator may have changed them to fix a failure
+	prepared bool     // prepare has succeeded; a retry skips it, to keep any settings that an operator has fixed
 	doubts   []string // warnings from prepare
 }
 
@@ -97,7 +97,7 @@ func (j *job) attempt(ctx context.Context) (missing []string, err error) {
 	})
 }
 
-// openDump opens the RDB file, fetching it first if this node has taken over from the original restorer.
+// openDump opens the RDB file. It fetches the file if it is missing, as when this node has taken over the restore.
 func (j *job) openDump(ctx context.Context) (*os.File, error) {
 	path := filepath.Join(j.Config.Dir, j.Config.DBFilename)
 	_, err := os.Stat(path)
@@ -110,8 +110,8 @@ func (j *job) openDump(ctx context.Context) (*os.File, error) {
 	return os.Open(path)
 }
 
-// prepare restores everything in the manifest. It waits for the nodes to join first, because they may need the current
-// passwords to do so.
+// prepare restores the shard layout, users and settings from the manifest. It waits for the nodes to join first,
+// because they may need the current passwords to do so.
 func (j *job) prepare(ctx context.Context) error {
 	choice, err := readChoice(j.Config)
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"duva/persist/vfs"
 )
 
-// keptItems is a file that holds the users or settings that a standalone server got from a backup and that are not in
-// its configuration. The server reapplies them on every startup, because its configuration may come from flags or be
-// read-only. The commands that save the current users or settings delete the file.
+// keptItems is a file with the users or settings that a standalone server got from a backup, and that its configuration
+// is missing. The server cannot add them to its configuration, which may come from flags or be read-only, so it
+// reapplies them on every startup. Commands such as ACL SAVE and CONFIG REWRITE delete the file.
 type keptItems struct {
 	disk vfs.Disk
 	name string
-	own  map[string]string // the values that the server started with
+	own  map[string]string // the values in the server's own configuration
 }
 
 func (r *Restorer) keptUsers() keptItems {

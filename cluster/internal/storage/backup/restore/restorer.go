@@ -1,5 +1,5 @@
 // Package restore loads a backup into a new server or cluster. Fetch saves the backup as the data directory's RDB file,
-// which is then loaded like any other; package importio compares the ways to do that. To restore a cluster, one node
+// which is then loaded like any other; see "Ways to load a file" in package importio. To restore a cluster, one node
 // takes these steps:
 //
 //  1. It waits for the shards to be placed on their nodes, so that no node gets more than its share.
@@ -37,15 +37,15 @@ type Restorer struct {
 	Cluster Cluster        // nil for a standalone server
 }
 
-// Fetch copies the backup specified by restore-from into the data directory, unless the directory already has keys.
-// logged says whether it has a write-ahead log with keys.
+// Fetch copies the backup specified by restore-from into the data directory, unless the directory already has data of
+// its own (see Ignored). The argument logged says whether it has a write-ahead log with keys.
 func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil
 	}
 	if why := Ignored(cfg, logged); why != "" {
 		log.Warn(why)
-		if logged { // a cluster restore may be about to start over
+		if logged { // keep the saved manifest, because a cluster restore may be about to start over
 			return nil
 		}
 		return removeChoice(cfg)
@@ -80,8 +80,7 @@ func Ignored(cfg *config.Config, logged bool) string {
 		"/api/restore?skip", cfg.Dir, own)
 }
 
-// readNote decodes a JSON file that holds either the backup chosen by Fetch or keptItems. A missing file is not an
-// error.
+// readJSON decodes a file that holds either the backup chosen by Fetch or keptItems. A missing file is not an error.
 func readNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (content T, err error) {
 	text, err := vfs.ReadFile(disk, name, 2*backup.MaxManifestBytes)
 	if err == nil {

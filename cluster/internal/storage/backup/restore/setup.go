@@ -58,10 +58,11 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	return err
 }
 
-// overrule returns the users to restore from s. Users that the old cluster stored itself must override this server's
-// configuration, as they would have when that cluster restarted. They therefore get this server's configured rules as
-// their Item.Start, so that the configuration doesn't count as edited. However, they never remove the default user's
-// password.
+// usersToRestore returns the users in s, prepared for backup.Missing.
+//
+// Users that the old cluster stored itself must override this server's configuration, as they would have when that
+// cluster restarted. So their Item.Start is set to this server's configured rules, and the configuration doesn't count
+// as edited. The exception is a stored default user that needs no password, which doesn't override one that does.
 func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	if !s.StoredUsers {
 		return s.Users
