@@ -47,7 +47,7 @@ func CheckTarget(ctx context.Context, cfg *config.Config) error {
 }
 
 // CheckSource returns an error if a new server could not fetch its backup from restore-from. It writes nothing. It adds
-// a warning to cfg if there is no backup, or if another backup may be a better choice.
+// a warning to cfg if there is no backup, if the backup has no manifest, or if another backup may be a better choice.
 func CheckSource(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil

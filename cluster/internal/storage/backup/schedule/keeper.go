@@ -65,7 +65,7 @@ type Keeper struct {
 	catalog backup.Catalog
 	last    backup.Manifest // zero if the owner has no backup
 	status  findings.Backups
-	misses  int // see backup.Pause
+	misses  int // consecutive checks without a new backup; see backup.Pause
 }
 
 // New returns a Keeper for a configuration that has backup-to set.
@@ -129,7 +129,8 @@ func (k *Keeper) visit(ctx context.Context, state State) (err error) {
 	return nil
 }
 
-// refresh reads the listing and the last manifest. A damaged manifest must not prevent the next backup.
+// refresh reads the listing and the last manifest. It skips damaged manifests, so that they don't prevent the next
+// backup.
 func (k *Keeper) refresh(ctx context.Context) error {
 	files, err := k.store.List(ctx)
 	if err != nil {

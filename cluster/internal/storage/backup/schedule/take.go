@@ -16,14 +16,14 @@ import (
 	"duva/cluster/internal/storage/backup/store"
 )
 
-// take takes a backup. about is its estimated size in bytes.
+// take takes a backup whose estimated size is sizeHint bytes.
 func (k *Keeper) take(ctx context.Context, about int64) error {
 	name := k.catalog.Next(k.owner, k.now(), rand.Uint32())
 	m, err := k.write(ctx, name, about)
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), store.CleanupTime)
 		defer cancel()
-		_ = k.delete(ctx, name) // a later sweep retries
+		_ = k.delete(ctx, name) // if this fails, a later sweep retries
 		return err
 	}
 	k.last = m
@@ -59,7 +59,7 @@ func (k *Keeper) previous(ctx context.Context) backup.Manifest {
 		return k.last
 	}
 	read := func(name backup.Name) (backup.Manifest, error) { return readManifest(ctx, k.store, name) }
-	choice, _ := k.catalog.Choose(read) // other owners' files must not prevent a backup
+	choice, _ := k.catalog.Choose(read) // ignore errors, so that other owners' files can't prevent a backup
 	return choice.Manifest
 }
 
