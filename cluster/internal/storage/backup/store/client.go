@@ -55,7 +55,7 @@ func newClient(bucket url.URL, settings config.S3, timeouts Timeouts) (*client, 
 	return &client{bucket: bucket, settings: settings, timeouts: timeouts, transport: t}, nil
 }
 
-// stallConn fails if no bytes move in either direction for limit. A slow transfer may take as long as it needs.
+// stallConn fails if no bytes move in either direction within its limit. A slow transfer may take as long as it needs.
 type stallConn struct {
 	net.Conn
 	limit time.Duration
@@ -92,7 +92,8 @@ func (c *client) call(ctx context.Context, r request) (header http.Header, err e
 	return header, err
 }
 
-// callXML is like call, but decodes an XML reply. T's XMLName field distinguishes that reply from any other page.
+// callXML is like call, but decodes an XML reply. T's XMLName field makes the decoder reject any other document, such
+// as a web server's HTML page.
 func callXML[T listing | uploads | begun | completed](ctx context.Context, c *client, r request) (reply T, err error) {
 	err = c.retry(ctx, r, func() error {
 		_, body, err := c.exchange(ctx, r)
@@ -175,7 +176,7 @@ func (c *client) locate(r request, err error) error {
 	return fmt.Errorf("%s %s: %w", r.method, canonical(c.bucket, r.key, nil), err)
 }
 
-// send sends a request once. It reloads the credentials each time, so that they can be rotated without a restart.
+// send sends a request once. It looks up the credentials each time, so that they can be rotated without a restart.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	key, err := c.key(ctx, time.Now())
 	if err != nil {

@@ -38,7 +38,7 @@ func (d directory) Put(ctx context.Context, name string, _ int64, write func(io.
 		err = os.Rename(f.Name(), d.path(name))
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // if this fails, Abort retries
+		_ = os.Remove(f.Name()) // if this fails, a later Abort removes the file
 		return err
 	}
 	return vfs.OS(string(d)).SyncDir(".")
@@ -105,7 +105,8 @@ func (d directory) Abort(ctx context.Context, match func(string) bool) error {
 	return err
 }
 
-// syncBytes is how much is written between syncs. A single sync at the end would stall a log on the same disk.
+// syncBytes is how much is written between syncs. One large sync at the end would stall a write-ahead log on the same
+// disk.
 const syncBytes = 4 << 20
 
 // file is an open file whose reads and writes fail once its context is done.
