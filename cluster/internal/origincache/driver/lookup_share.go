@@ -108,12 +108,12 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	}
 	// Call lookUp even with no rows, so that syncLookups notices the use of shared results.
 	stars, all, err = r.lookUp(d, rows)
-	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Stars: stars, All: all}
+	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Wildcards: stars, All: all}
 	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MaxBytes {
 		x.peers.Send(own)
 	}
 	for _, result := range found {
-		stars, all = append(stars, result.Stars...), all || result.All
+		stars, all = append(stars, result.Wildcards...), all || result.All
 	}
 	return stars, all, err
 }

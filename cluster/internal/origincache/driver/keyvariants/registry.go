@@ -25,7 +25,7 @@ type Registry struct {
 }
 
 // Add records an irregular key, given its name and wildcard values. Call it before the key is loaded or written.
-func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
+func (r *Registry) Add(rule Rule, name []byte, wildcards [][]byte) {
 	if r.bytes > 2*maxBytes {
 		*r = Registry{overflowed: true}
 	}
@@ -33,7 +33,7 @@ func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
 		r.alike, r.unfoldable = map[string][]string{}, map[string]bool{}
 	}
 	key, folded := string(name), fold(name)
-	foldable := slices.EqualFunc(rule, stars, Variants.foldable)
+	foldable := slices.EqualFunc(rule, wildcards, Variants.foldable)
 	switch alike := r.alike[folded]; {
 	case r.unfoldable[key] || foldable && slices.Contains(alike, key):
 		return

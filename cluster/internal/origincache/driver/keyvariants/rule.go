@@ -64,8 +64,8 @@ func (r Rule) Spell(values [][]byte) [][][]byte {
 	for i, variants := range r {
 		var longer [][][]byte
 		for _, text := range variants.spell(values[i]) {
-			for _, stars := range keys {
-				longer = append(longer, append(slices.Clip(stars), text))
+			for _, wildcards := range keys {
+				longer = append(longer, append(slices.Clip(wildcards), text))
 			}
 		}
 		if len(longer) > maxSpellings {
@@ -78,7 +78,9 @@ func (r Rule) Spell(values [][]byte) [][][]byte {
 
 // Regular reports whether the key with these wildcard values is regular: for any row that the key matches, Spell either
 // lists the key or returns nil.
-func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, Variants.regular) }
+func (r Rule) Regular(wildcards [][]byte) bool {
+	return slices.EqualFunc(r, wildcards, Variants.regular)
+}
 
 // spell returns value and its regular spellings, or nil if it cannot enumerate them.
 func (v Variants) spell(value []byte) (texts [][]byte) {

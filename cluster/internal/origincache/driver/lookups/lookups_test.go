@@ -29,13 +29,13 @@ func TestAFullShelfDropsItsOldestResults(t *testing.T) {
 	var s Buffer
 	ids, stars := []ID{{1}, {2}, {3}}, [][][]byte{{make([]byte, MaxBytes/2)}}
 	for _, id := range ids {
-		s.Add(&Result{IDs: []ID{id}, Stars: stars})
+		s.Add(&Result{IDs: []ID{id}, Wildcards: stars})
 	}
 	_, missing := s.Take(ids)
 	assert.Equal(t, ids[:1], missing)
 }
 
-var example = &Result{Origin: 3, All: true, IDs: []ID{{1}, {2}}, Stars: [][][]byte{{nil, {}}, {{'a'}, {'b', 'c'}}}}
+var example = &Result{Origin: 3, All: true, IDs: []ID{{1}, {2}}, Wildcards: [][][]byte{{nil, {}}, {{'a'}, {'b', 'c'}}}}
 
 func TestAFrameHasTheWholeResult(t *testing.T) {
 	frame := example.Frame()

@@ -31,10 +31,10 @@ func (s Scope) ID(stamp uint64, row [][]byte) ID {
 
 // Result holds the keys that a query found for a group of changed rows.
 type Result struct {
-	Origin int
-	IDs    []ID
-	Stars  [][][]byte // each key's wildcard values, with nil for NULL
-	All    bool       // any key may be affected
+	Origin    int
+	IDs       []ID
+	Wildcards [][][]byte // each key's wildcard values, with nil for NULL
+	All       bool       // any key may be affected
 }
 
 // MaxBytes limits Result.Bytes. A larger result is not shared.
@@ -49,8 +49,8 @@ const (
 
 // Bytes estimates the memory of the result.
 func (r *Result) Bytes() int {
-	n := resultBytes + len(r.IDs)*idBytes + len(r.Stars)*sliceBytes
-	for _, row := range r.Stars {
+	n := resultBytes + len(r.IDs)*idBytes + len(r.Wildcards)*sliceBytes
+	for _, row := range r.Wildcards {
 		for _, value := range row {
 			n += sliceBytes + len(value)
 		}
@@ -69,8 +69,8 @@ func (r *Result) Frame() []byte {
 	for _, id := range r.IDs {
 		b = append(b, id[:]...)
 	}
-	b = binary.AppendUvarint(b, uint64(len(r.Stars)))
-	for _, row := range r.Stars {
+	b = binary.AppendUvarint(b, uint64(len(r.Wildcards)))
+	for _, row := range r.Wildcards {
 		b = appendRow(b, row)
 	}
 	return b
@@ -101,7 +101,7 @@ func Parse(frame []byte) (*Result, error) {
 		r.IDs = append(r.IDs, ID(ids))
 	}
 	for left := f.number(); left > 0 && !f.Bad; left-- {
-		r.Stars = append(r.Stars, f.row())
+		r.Wildcards = append(r.Wildcards, f.row())
 	}
 	if !f.Done() {
 		return nil, errFrame

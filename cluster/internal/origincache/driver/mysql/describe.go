@@ -71,11 +71,11 @@ func (c *conn) describe(o *driver.Origin, age time.Duration, deadline time.Time)
 		name := binlogcheck.TableName(o.Settings.Table, c.db.target.Database)
 		d.Mapping, err = mytable.OfTable(s.run, &o.Settings, name.Schema, name.Table)
 	default:
-		var stars []mywire.Column
-		stars, err = c.wildcardColumns(o, deadline)
+		var columns []mywire.Column
+		columns, err = c.wildcardColumns(o, deadline)
 		settings := o.Settings
 		settings.Get = binlogcheck.ExpandLists(settings.Get)
-		d.Mapping = mytable.OfQuery(&settings, stars)
+		d.Mapping = mytable.OfQuery(&settings, columns)
 	}
 	if err != nil {
 		return nil, err
@@ -89,17 +89,17 @@ func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "M
 // findRepeated sets d.Repeated to the wildcards that the query uses more than once, except those that can match rows
 // only as numbers or times. That takes several statements, so it isn't called until a load raises a warning.
 func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err error) {
-	var stars, numeric []int
+	var repeated, numeric []int
 	query := binlogcheck.ExpandLists(settings.Get)
 	for i := range strings.Count(settings.Pattern, "*") {
 		// Loads ignore truncation warnings about the wildcards in d.Repeated. With MySQL, that is unsafe for an IN list
 		// that ExpandLists left alone: MySQL may coerce the list's strings to numbers too, so any string would match
 		// the first row. Such a list therefore counts as several uses only with MariaDB.
 		if binlogcheck.Uses(query, i, c.isMariaDB()) > 1 {
-			stars = append(stars, i)
+			repeated = append(repeated, i)
 		}
 	}
-	if stars != nil {
+	if repeated != nil {
 		m := &monitor{session: session{conn: c}}
 		m.Ask, m.Schema = m.ask, c.db.target.Database
 		if m.Server, err = m.Ask.DescribeServer(); err == nil {
@@ -109,7 +109,7 @@ func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err er
 			return m.broken
 		}
 	}
-	d.Repeated = slices.DeleteFunc(stars, func(i int) bool { return slices.Contains(numeric, i+1) })
+	d.Repeated = slices.DeleteFunc(repeated, func(i int) bool { return slices.Contains(numeric, i+1) })
 	d.knowsRepeated = true
 	return nil
 }

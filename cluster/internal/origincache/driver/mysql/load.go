@@ -53,7 +53,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	}
 	for _, d := range doubts {
 		if err == nil {
-			err = c.settle(desc, d)
+			err = c.loadChecked(desc, d)
 		}
 		if err != nil {
 			rest = slices.Insert(rest, 0, d)
@@ -75,11 +75,11 @@ func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest [
 	var requests []mytable.Request
 	for len(loads) > 0 {
 		group := firstGroup(loads)
-		stars := make([][]byte, 0, 2*len(group)*len(group[0].Key.Stars))
+		wildcards := make([][]byte, 0, 2*len(group)*len(group[0].Key.Stars))
 		for _, load := range group {
-			stars = append(stars, load.Key.Stars...)
+			wildcards = append(wildcards, load.Key.Stars...)
 		}
-		groups, requests, loads = append(groups, group), append(requests, desc.GetAll(stars)), loads[len(group):]
+		groups, requests, loads = append(groups, group), append(requests, desc.GetAll(wildcards)), loads[len(group):]
 	}
 	for len(groups) > 0 && err == nil {
 		_, err = c.pipeline(requests, groups[0][0].Deadline, func(r mywire.Result, refusal error) {
@@ -121,8 +121,8 @@ func (c *conn) complete(desc *describedOrigin, load *driver.Load, result mywire.
 	}
 }
 
-// settle completes a load whose query raised a warning, unless the connection fails.
-func (c *conn) settle(desc *describedOrigin, load *driver.Load) error {
+// loadChecked completes a load whose query raised a warning, unless the connection fails.
+func (c *conn) loadChecked(desc *describedOrigin, load *driver.Load) error {
 	if !desc.knowsRepeated {
 		if err := c.findRepeated(desc, &load.Origin.Settings); err != nil {
 			return err
@@ -141,10 +141,10 @@ func (c *conn) List(o *driver.Origin, _ string, after []byte, end time.Time) (ke
 	if err != nil {
 		return nil, nil, mytable.Classify(err)
 	}
-	stars, next, err := desc.List((&session{conn: c, deadline: end}).run, after, driver.PageKeys)
+	wildcards, next, err := desc.List((&session{conn: c, deadline: end}).run, after, driver.PageKeys)
 	if err != nil {
 		return nil, nil, mytable.Classify(err)
 	}
-	keys, err = o.KeysOf(stars)
+	keys, err = o.KeysOf(wildcards)
 	return keys, next, err
 }

@@ -22,9 +22,9 @@ func (c *conn) Store(s *driver.Store) error {
 	for _, w := range s.Writes {
 		s.Origin.NoteKey(w.Key)
 	}
-	talk := &session{conn: c, deadline: s.Deadline}
+	sess := &session{conn: c, deadline: s.Deadline}
 	store := mytable.Store{
-		Mapping: desc.Mapping, Session: talk.run, Now: desc.now(),
+		Mapping: desc.Mapping, Session: sess.run, Now: desc.now(),
 		Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
 	}
 	failure, err := store.Run()
@@ -32,7 +32,7 @@ func (c *conn) Store(s *driver.Store) error {
 		s.Sent = true
 		return err
 	}
-	if c.Used = true; talk.broken != nil { // the connection failed after the commit
+	if c.Used = true; sess.broken != nil { // the connection failed after the commit
 		c.Opened = time.Time{} // make the pool close the connection
 	}
 	if refusedByServer(failure) {

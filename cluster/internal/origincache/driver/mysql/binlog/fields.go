@@ -12,11 +12,11 @@ type fields struct{ binreader.Cursor }
 // varint reads a variable-length integer. Its lowest bits hold a 1 for each additional byte, followed by a 0.
 func (f *fields) varint() uint64 {
 	first := f.Little(1)
-	further := uint64(bits.TrailingZeros64(^first))
-	if further == 8 {
+	extraBytes := uint64(bits.TrailingZeros64(^first))
+	if extraBytes == 8 {
 		return f.Little(8)
 	}
-	return (f.Little(further)<<8 | first) >> (further + 1)
+	return (f.Little(extraBytes)<<8 | first) >> (extraBytes + 1)
 }
 
 // name reads a string of the given length, and its terminating NUL.

@@ -42,7 +42,7 @@ func gtidBase(hexUUID, tag string) uint64 {
 // Executed is a MySQL GTID set.
 type Executed []interval
 
-type interval struct{ first, further uint64 }
+type interval struct{ first, span uint64 }
 
 // ParseExecuted parses a GTID set, such as "uuid:1-5:7:tag:1,uuid:3".
 func ParseExecuted(text string) (set Executed, err error) {
@@ -68,5 +68,5 @@ func ParseExecuted(text string) (set Executed, err error) {
 
 // Has reports whether the set contains the commit with the given ID.
 func (e Executed) Has(id uint64) bool {
-	return slices.ContainsFunc(e, func(i interval) bool { return id-i.first <= i.further })
+	return slices.ContainsFunc(e, func(i interval) bool { return id-i.first <= i.span })
 }

@@ -186,8 +186,8 @@ func (in *inspection) value(query string, name binlog.Name) string {
 
 // CheckLookup returns an error unless a dependency's query returns one column per wildcard, with values that can be
 // mapped to keys. It reads no rows.
-func (ask Ask) CheckLookup(query string, stars int) error {
-	types, err := ask.resultTypes(query, stars)
+func (ask Ask) CheckLookup(query string, wildcards int) error {
+	types, err := ask.resultTypes(query, wildcards)
 	for i, k := range types {
 		if err := k.check(); err != nil {
 			return fmt.Errorf("the column %d of the query %w", i+1, err)
@@ -197,14 +197,14 @@ func (ask Ask) CheckLookup(query string, stars int) error {
 }
 
 // LookupQuery returns a query for up to limit distinct results of a dependency's query, spelled as in keys.
-func LookupQuery(query string, stars, limit int) string {
-	columns := sqlrows.Numbered(stars, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
-	return fmt.Sprint(with(query, stars), "DISTINCT ", columns, " FROM duva_stars LIMIT ", limit)
+func LookupQuery(query string, wildcards, limit int) string {
+	columns := sqlrows.Numbered(wildcards, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
+	return fmt.Sprint(with(query, wildcards), "DISTINCT ", columns, " FROM duva_stars LIMIT ", limit)
 }
 
 // with returns the start of a statement that selects from a user's query. The query may end with a semicolon or a
 // comment.
-func with(query string, stars int) string {
+func with(query string, wildcards int) string {
 	query = strings.TrimRight(query, "; \t\r\n")
-	return "WITH duva_stars (" + sqlrows.Numbered(stars, "star#") + ") AS (" + query + "\n) SELECT "
+	return "WITH duva_stars (" + sqlrows.Numbered(wildcards, "star#") + ") AS (" + query + "\n) SELECT "
 }

@@ -45,15 +45,15 @@ func (c *column) keyType() keyType {
 }
 
 // resultTypes describes the wildcard values that a dependency's query returns. It reads no rows.
-func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error) {
+func (ask Ask) resultTypes(query string, wildcards int) (types []keyType, err error) {
 	const (
 		// probe detects a UUID column, since no SQL function returns a value's type. COALESCE converts the 32 zeros to
 		// the column's type, and only a UUID is then formatted with dashes.
 		probe     = "CONCAT(COALESCE(MAX(star#), REPEAT('0', 32)))"
 		ofAColumn = "2" // coercibility of a string column; numbers and dates differ
 	)
-	columns := sqlrows.Numbered(stars, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR), "+probe)
-	rows, err := ask(3*stars, with(query, stars)+columns+" FROM duva_stars WHERE FALSE")
+	columns := sqlrows.Numbered(wildcards, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR), "+probe)
+	rows, err := ask(3*wildcards, with(query, wildcards)+columns+" FROM duva_stars WHERE FALSE")
 	const wrongListInMySQL, wrongListInMariaDB = 1353, 4002
 	if e, ok := errors.AsType[*mywire.Error](err); ok && (e.Code == wrongListInMySQL || e.Code == wrongListInMariaDB) {
 		err = fmt.Errorf("%w: the query must return one column for each star of the pattern", err)
@@ -74,9 +74,9 @@ func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error)
 // keyTypes describes the wildcard values that a dependency produces. If its query reads no table and has one parameter
 // per wildcard, it is assumed to only convert the dependency's columns. Their types then apply, except that a binary
 // column counts as converted to text.
-func (in *inspection) keyTypes(d config.Dependency, stars int) (types []keyType, err error) {
-	if d.Query != "" && (sources(d.Query, "") != nil || len(d.Columns) != stars) {
-		return in.Ask.resultTypes(withNulls(d.Query), stars)
+func (in *inspection) keyTypes(d config.Dependency, wildcards int) (types []keyType, err error) {
+	if d.Query != "" && (sources(d.Query, "") != nil || len(d.Columns) != wildcards) {
+		return in.Ask.resultTypes(withNulls(d.Query), wildcards)
 	}
 	t := in.source(d.Table)
 	_, err = t.find(d.Columns, func(c *column) error {
@@ -197,8 +197,8 @@ func (w words) calls(i int) bool {
 
 // Uses counts how often query uses the parameter for the wildcard with the given index. If lists is true, a use before
 // IN counts twice, because the list's values may have different types.
-func Uses(query string, star int, lists bool) (n int) {
-	w, name := split(query), fmt.Sprint("$", star+1)
+func Uses(query string, wildcard int, lists bool) (n int) {
+	w, name := split(query), fmt.Sprint("$", wildcard+1)
 	for i := range w {
 		if w[i] == name || lists && i > 0 && w[i-1] == name && strings.EqualFold(w[i], "IN") {
 			n++

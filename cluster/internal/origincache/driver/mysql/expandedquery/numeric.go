@@ -31,8 +31,8 @@ func (s *scope) noteComparisons(p phrase) {
 	}
 }
 
-// boundBy returns the parameters that the condition p requires to equal a numeric or time column.
-func (s *scope) boundBy(p phrase) (params []int) {
+// equatedParams returns the parameters that the condition p requires to equal a numeric or time column.
+func (s *scope) equatedParams(p phrase) (params []int) {
 	for _, conjunct := range p.bare().conjuncts() {
 		if param := s.comparison(conjunct, "="); param > 0 {
 			params = append(params, param)
@@ -43,7 +43,7 @@ func (s *scope) boundBy(p phrase) (params []int) {
 
 // numericParams returns the given parameters, which the WHERE clause requires to equal a number or a time, plus those
 // that the query compares only with numbers or times.
-func (t *translation) numericParams(words []string, bound []int) []int {
+func (t *translation) numericParams(words []string, equated []int) []int {
 	others := map[int]int{} // per parameter, the uses that are not such a comparison
 	for _, word := range words {
 		if param := paramOf(item{word: word}); param > 0 {
@@ -55,11 +55,11 @@ func (t *translation) numericParams(words []string, bound []int) []int {
 	}
 	for param, n := range others {
 		if n == 0 {
-			bound = append(bound, param)
+			equated = append(equated, param)
 		}
 	}
-	slices.Sort(bound)
-	return slices.Compact(bound)
+	slices.Sort(equated)
+	return slices.Compact(equated)
 }
 
 // paramOf returns the number of the parameter that a user variable stands for, or 0.

@@ -71,7 +71,7 @@ type source struct {
 	alias   string
 	columns []string
 	parts   []source // a query's own sources, if the server may merge it into another query
-	bound   []int    // parameters that WHERE requires to equal a numeric or time column
+	equated []int    // parameters that WHERE requires to equal a numeric or time column
 }
 
 // Translate translates the subquery in words, which must be "select ... from (subquery) ...". numeric lists the
@@ -92,7 +92,7 @@ func Translate(words []string, schema *Schema) (_ autodepends.Query, numeric []i
 	case t.unknown != "":
 		return autodepends.Opaque(), nil, fmt.Errorf("the effect of %q in the query is unknown", t.unknown)
 	}
-	return q.Query, t.numericParams(words, q.bound), nil
+	return q.Query, t.numericParams(words, q.equated), nil
 }
 
 func (t *translation) fail() source {
@@ -156,7 +156,7 @@ func (s *scope) selection(p phrase) (q source) {
 		s.addCondition(c.node, c.phrase)
 		s.noteComparisons(c.phrase)
 	}
-	q.bound = s.boundBy(where.skip("where"))
+	q.equated = s.equatedParams(where.skip("where"))
 	for i, output := range outputs.split(",") {
 		expression, alias := output.until("as")
 		term, name := s.term(expression), alias.at(1).name()
@@ -173,7 +173,7 @@ func (s *scope) selection(p phrase) (q source) {
 	s.addSubqueries(others, slices.Concat(outputs, groups, last))
 	// An aggregate without GROUP BY returns a row even if its tables are empty.
 	if s.aggregated && groups == nil || groups.has("rollup", "cube", "sets") {
-		q.Query, q.bound = autodepends.Opaque(q.Node), nil
+		q.Query, q.equated = autodepends.Opaque(q.Node), nil
 	}
 	if q.Optional = append(q.Optional, others); groups == nil {
 		q.parts = s.sources

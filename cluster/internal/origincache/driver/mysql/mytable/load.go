@@ -16,11 +16,11 @@ import (
 
 // Get returns the request that loads the key with the given wildcard values. For a user's query, it allows one extra
 // row, to detect that there are too many.
-func (m *Mapping) Get(stars [][]byte) Request {
+func (m *Mapping) Get(wildcards [][]byte) Request {
 	if m.table != "" {
-		return Request{SQL: m.get, Args: stars}
+		return Request{SQL: m.get, Args: wildcards}
 	}
-	return Request{SQL: m.get, Args: stars, MaxRows: max(m.settings.Rows, 1) + 1}
+	return Request{SQL: m.get, Args: wildcards, MaxRows: max(m.settings.Rows, 1) + 1}
 }
 
 // MaxKeys is the maximum number of keys for one call to GetAll.
@@ -42,17 +42,17 @@ func (m *Mapping) HasTable() bool { return m.table != "" }
 
 // GetAll is like Get for several keys of a table. It takes the wildcard values of all the keys, concatenated. Found
 // picks each key's row from the result.
-func (m *Mapping) GetAll(stars [][]byte) Request {
-	size := bits.Len(uint(len(stars)/len(m.stars) - 1))
-	for len(stars) < len(m.stars)<<size {
-		stars = append(stars, stars[:len(m.stars)]...)
+func (m *Mapping) GetAll(wildcards [][]byte) Request {
+	size := bits.Len(uint(len(wildcards)/len(m.stars) - 1))
+	for len(wildcards) < len(m.stars)<<size {
+		wildcards = append(wildcards, wildcards[:len(m.stars)]...)
 	}
-	return Request{SQL: m.gets[size], Args: stars}
+	return Request{SQL: m.gets[size], Args: wildcards}
 }
 
 // IsInvalidKey reports whether a load's error means that its key cannot exist.
-func (m *Mapping) IsInvalidKey(err error, stars [][]byte) bool {
-	return mywire.HasCode(err, invalidValues...) && (m.table != "" || quotesWildcard([]byte(err.Error()), stars))
+func (m *Mapping) IsInvalidKey(err error, wildcards [][]byte) bool {
+	return mywire.HasCode(err, invalidValues...) && (m.table != "" || quotesWildcard([]byte(err.Error()), wildcards))
 }
 
 // row is the result for one key.
@@ -66,17 +66,17 @@ type row struct {
 func (r *row) lives() bool { return r.values != nil && r.left >= 0 }
 
 // rowOf returns the row of a key in the result of Get. now is the server's time.
-func (m *Mapping) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row, err error) {
+func (m *Mapping) rowOf(result mywire.Result, wildcards [][]byte, now time.Time) (r row, err error) {
 	if m.table == "" {
-		stars = nil
+		wildcards = nil
 	}
-	if len(result.Columns) <= len(stars) {
+	if len(result.Columns) <= len(wildcards) {
 		return r, errNoValue
 	}
-	r.columns = result.Columns[len(stars):]
+	r.columns = result.Columns[len(wildcards):]
 	for _, values := range result.Rows {
-		if r.values == nil && slices.EqualFunc(values[:len(stars)], stars, bytes.Equal) {
-			r.values = values[len(stars):]
+		if r.values == nil && slices.EqualFunc(values[:len(wildcards)], wildcards, bytes.Equal) {
+			r.values = values[len(wildcards):]
 		}
 	}
 	name := sqlrows.DeadlineColumn(m.settings.Expires)
@@ -114,11 +114,11 @@ func timeLeft(deadline []byte, now time.Time) time.Duration {
 }
 
 // Found returns the value in the result of Get. now is the server's time.
-func (m *Mapping) Found(result mywire.Result, stars [][]byte, now time.Time) (origin.Found, error) {
+func (m *Mapping) Found(result mywire.Result, wildcards [][]byte, now time.Time) (origin.Found, error) {
 	if m.settings.Rows > 0 {
 		return allRows(result, sqlrows.Form{As: m.settings.As, Most: m.settings.Rows})
 	}
-	r, err := m.rowOf(result, stars, now)
+	r, err := m.rowOf(result, wildcards, now)
 	if err != nil || !r.lives() {
 		return origin.Found{}, err
 	}
