@@ -16,7 +16,8 @@ import (
 
 // delivery is the leader's state for a backlog, and is zero on all other nodes. If every replica sent the writes, the
 // origin would receive them several times and out of order. Only the leader sends them, one store (a transaction in the
-// origin) at a time, and it tells the other replicas through the log which writes have arrived.
+// origin) at a time, and it tells the other replicas which writes have arrived by adding a record to the log (see
+// recordCommand).
 type delivery struct {
 	sender  *origin.Sender
 	to      *originActor
@@ -108,7 +109,8 @@ func (e *Engine) behindOrigin(pattern string) *originActor {
 func (l *Log) beginDelivery(b *backlog) bool {
 	if o := l.engine.behindOrigin(b.pattern); o != nil {
 		b.to, b.sender = o, origin.NewSender(b.Backlog, o.cfg.Together())
-		if !o.cfg.Counts() { // a store from the previous leader may still be in flight
+		// If the origin cannot reject a late store from the previous leader, wait until that store has timed out.
+		if !o.cfg.Counts() {
 			l.deliverLater(b, o.cfg.Timeout)
 			b.sender.Uncounted()
 		}
@@ -166,7 +168,8 @@ func (l *Log) delivered(b *backlog, m *storeRequest) {
 	}
 }
 
-// logResults replicates the outcome of stores through the log, unless an earlier record is still in flight.
+// logResults replicates the outcome of stores through the log, unless delivery is paused or an earlier record is still
+// in flight. It logs a refusal only after it has logged the arrival of all earlier writes.
 func (l *Log) logResults(b *backlog) {
 	sender, refuses := b.sender, b.arrived <= b.Stored
 	if b.reports || b.later || refuses && b.refusal == nil {
@@ -218,8 +221,8 @@ func (e *Engine) startBacklogs(cfgs []config.Origin) {
 	}
 }
 
-// setPreamble makes the log's entries describe the write-behind origins. Each log gets its own random ID, because the
-// names of its backlogs are derived from that ID.
+// setPreamble makes each of the log's entries start with a description of the write-behind origins. The description
+// includes a random ID for this log, from which the names of its backlogs are derived.
 func (l *Log) setPreamble() {
 	if !l.engine.behind {
 		return
@@ -240,8 +243,9 @@ func (e *Engine) backlogOf(key []byte) *origin.Backlog {
 	return nil
 }
 
-// unsentBacklog returns the backlog that holds an unsent write of k, or nil. It prefers the backlog of the current
-// origin, but may return one whose origin is no longer configured. The caller holds the key's shard actor.
+// unsentBacklog returns the backlog that holds an unsent write of k, or nil. The backlog's origin may no longer be
+// configured. If several backlogs hold such a write, the leader prefers one that it is delivering. The caller holds the
+// key's shard actor.
 func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
 	if !e.hasLog() {
 		return nil

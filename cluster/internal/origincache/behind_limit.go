@@ -18,7 +18,9 @@ type originMemory struct {
 	bytes   int64
 	counted int64 // bytes currently included in originActor.backlog
 
-	setAside, countedSetAside int64 // refused writes, and how many are included in originActor.setAside
+	// setAside is the number of refused writes, and countedSetAside is how many of them originActor.setAside currently
+	// includes.
+	setAside, countedSetAside int64
 }
 
 // countUnsent publishes the memory used by the log's unsent and refused writes. If this node leads the log, it also

@@ -15,7 +15,7 @@ import (
 const (
 	AuxLeader  = "duva-origin-leader" // the arguments of a `backlog led` record
 	AuxBacklog = "duva-backlog"       // the partition and the pattern of a backlog
-	AuxRecord  = "duva-record"        // that backlog's next record
+	AuxRecord  = "duva-record"        // part of the preceding backlog; see origin.Backlog.AppendRecord
 	AuxCleaned = "duva-cleaned"       // cleanupState.cleaned, if the cleanup is done
 )
 
@@ -45,7 +45,7 @@ type backlogImage struct {
 	*origin.Backlog
 	pattern   string
 	partition int
-	next      int            // index of the next record to write
+	next      int            // index of the next AuxRecord field to write
 	leader    leaderOutboxes // used if Backlog is nil
 	cleaned   uint64         // see AuxCleaned; if nonzero, the other fields are unused
 }
@@ -132,7 +132,7 @@ func (l *Log) Missing() (writes int) {
 	return writes
 }
 
-// AuxUnsent names the RDB aux field that holds the number of unsent writes, which only the log contains.
+// AuxUnsent names the RDB aux field that holds the number of unsent writes. The writes themselves are only in the log.
 const AuxUnsent = "duva-unsent"
 
 // Unsent returns the number of unsent writes in all logs, for AuxUnsent. The caller holds all shard actors.

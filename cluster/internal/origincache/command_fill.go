@@ -27,13 +27,16 @@ type fill struct {
 	pending []int  // IDs of the remaining origins, starting with the current one
 	after   []byte // cursor within the current origin
 	last    bool   // the current origin has no more pages
-	began   int64  // the current origin's outdated counter before its first page, or -1 if the fill is partial
-	able    bool   // at least one origin can list its keys
-	err     error  // the first error from an origin or key; the fill continues with the rest
-	parts   []*fillPart
-	left    int // keys of the page that the last round did not complete
-	rounds  int // consecutive rounds that completed no key
-	n       int // keys loaded so far
+	// outdatedAtStart is the value of originActor.outdated when the fill of the current origin began, or -1 if the fill
+	// does not cover all of that origin's keys. It ends up in originActor.filled.
+	began int64
+	// supported stays false only if some origins match the pattern and none of them is able to list its keys.
+	able   bool
+	err    error // an error from an origin or a key; the fill continues with the rest
+	parts  []*fillPart
+	left   int // keys to retry after the last round (an attempt to load a page)
+	rounds int // consecutive rounds that did not change the number of keys to retry
+	n      int // keys loaded so far
 
 	losses    int64       // the result of Engine.losses when the fill started
 	originIDs []int       // the origins that losses covers
@@ -72,13 +75,13 @@ type fillPart struct {
 	done *actor.Join
 
 	n    int      // keys that were loaded
-	left [][]byte // keys to retry, because too many loads were in flight or a client changed them
+	left [][]byte // keys to retry, for example because too many loads were in flight
 	err  error    // the error from the first key that could not be loaded
 }
 
 const (
 	fillPause = 10 * time.Millisecond // delay before ORIGIN FILL retries keys
-	maxRounds = 1000                  // consecutive rounds without progress before the command fails
+	maxRounds = 1000                  // rounds without progress before a page's keys are reported as an error
 )
 
 // originFill implements ORIGIN FILL pattern. Only one fill runs at a time. The caller holds all actors.
@@ -125,7 +128,8 @@ func (f *fill) skip(err error) {
 // noteSkipped records that a key of the current origin was not loaded.
 func (f *fill) noteSkipped(err error) { f.err, f.began = cmp.Or(f.err, err), -1 }
 
-// next begins the next step, or ends the command.
+// next collects the results of the last round. It then retries the keys that are left, requests the next page (possibly
+// from the next origin), or ends the command.
 func (f *fill) next() {
 	e := f.engine
 	var left [][]byte

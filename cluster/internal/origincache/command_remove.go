@@ -13,12 +13,12 @@ import (
 )
 
 // removal is a running ORIGIN REMOVE, typically the last step of a migration. Afterwards the origin's keys exist only
-// in the cache, so any key that is not cached by then is lost. New writes to these keys wait until all earlier ones
-// have reached the origin.
+// in the cache, so any key that is not cached by then is lost. In the final phase, new writes to these keys wait until
+// the removal ends, so that all earlier writes can reach the origin.
 //
-// When keys are migrating from a Redis server, a fill runs first. It picks up the keys that the server has gained or
-// the cache has lost since the last ORIGIN FILL. Keys that other clients change during that fill are reloaded
-// afterwards; see loader.noteMissed.
+// When keys are migrating from a Redis server, a fill runs first, unless FORCE is given. It picks up the keys that the
+// server has gained or the cache has lost since the last ORIGIN FILL. Keys that other clients change during that fill
+// are reloaded afterwards; see loader.noteMissed.
 type removal struct {
 	engine *Engine
 	origin *originActor
@@ -68,14 +68,15 @@ func originRemove(e *Engine, c Caller, call *cache.Call) {
 	r.finish()
 }
 
-// hasStale reports whether any of the origin's values may have become stale copies since the last ORIGIN FILL. Those
-// would no longer be visible to clients after the removal.
+// hasStale reports whether the removal might lose values that have been invalidated, and are kept only as stale copies
+// for use in an outage. That is the case while values are being invalidated, or if a write-through Redis origin has had
+// any invalidated since its last full ORIGIN FILL.
 func (r *removal) hasStale() bool {
 	o := r.origin
 	return r.engine.makesStale() || isEntire(o.cfg) && o.outdated.Load() != o.filled
 }
 
-// makesStale reports whether commands that create stale copies are in flight in the log.
+// makesStale reports whether any call of Shard.makeStale is still waiting for the log to apply its commands.
 func (e *Engine) makesStale() bool {
 	return slices.ContainsFunc(e.shards, func(s *Shard) bool { return s.loader.staleJobs > 0 })
 }
@@ -155,8 +156,8 @@ func (s *databaseSearch) next(after []byte) {
 	})
 }
 
-// has reports whether a key of the server's database db is in the same database of the cache. This is never true for
-// database 0, which in the cache holds the keys of the database in the origin's URL.
+// has reports whether a key of the server's database db is in the same database of the cache. It returns false for
+// database 0, because the cache uses its own database 0 for the database that the origin's URL names.
 func (s *databaseSearch) has(db int, key []byte) bool {
 	e := s.engine
 	k := e.layout.Key(key)
@@ -183,7 +184,8 @@ func keptBecause(err error) error {
 // maxMissed limits the number of keys in loader.missed. If there are more, ORIGIN REMOVE fails.
 const maxMissed = 10_000
 
-// noteMissed records that an origin may have a value for a key that is not cached.
+// noteMissed records that an origin may have a value for a key that is not cached. If an ORIGIN REMOVE is filling the
+// cache from that origin, it will load the key before it finishes.
 func (ld *loader) noteMissed(id int, key []byte) {
 	ld.maintenance[id].changed(key)
 	switch o := ld.engine.origins[id]; {
@@ -203,7 +205,8 @@ func (e *Engine) takeMissed() (keys [][]byte) {
 	return keys
 }
 
-// finish removes the origin once all writes have reached it, polling until then. The caller holds all actors.
+// finish removes the origin once all writes have reached it, polling for up to twice the origin's timeout. The removal
+// fails if writes remain or, without FORCE, if the cache may be missing keys. The caller holds all actors.
 func (r *removal) finish() {
 	e, o, now := r.engine, r.origin, r.engine.sys.Elapsed()
 	if r.until == 0 {

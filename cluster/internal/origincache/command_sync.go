@@ -54,9 +54,9 @@ func originSync(e *Engine, c Caller, call *cache.Call) {
 	w.start(cmp.Or(limit, handler.LongestWait))
 }
 
-// laterSynced is like Caller.LaterOr, but handles ErrSyncMoved. If leadership has moved, the session routes the command
-// again, unless doing so would skip that shard. If the command was forwarded or is one part of a larger one, the error
-// is returned, and the sender retries.
+// laterSynced is like Caller.LaterOr, but on ErrSyncMoved it makes the session route the command again. There are two
+// exceptions, in which the error becomes the reply. A command that covers only this node's shards would skip the shard
+// that has moved. A command that was forwarded, or is one part of a larger one, is retried by its sender.
 func (e *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
 	reply, began := c.Later(), e.sys.Elapsed()
 	followsLead := len(call.Args) > call.Cmd.FirstKey || c.Session().SyncsAllShards()
@@ -104,8 +104,8 @@ const syncPeriod = 2 * time.Millisecond
 
 var errSyncTimeout = errors.New("ORIGIN the changes have not left the cache within the timeout: see ORIGIN LIST")
 
-// ErrSyncMoved is the reply to ORIGIN SYNC if this node lost leadership of a shard during the wait. A node that
-// forwarded the command retries it when it gets this error.
+// ErrSyncMoved is the reply to ORIGIN SYNC if this node no longer leads one of the shards that it is waiting for. A
+// node that forwarded the command retries it when it gets this error.
 var ErrSyncMoved = errors.New("TRYAGAIN the leader of a shard has changed: send ORIGIN SYNC again")
 
 // start begins the wait. Any goroutine may call it, and done may run on any goroutine.
@@ -171,8 +171,8 @@ func (w *syncWait) again(s *Shard, step func()) {
 	}
 }
 
-// postponed returns the keys whose notices are waiting for an unsent write, each mapped to that write. See
-// loader.postpone.
+// postponed returns the keys whose deletion was postponed because of an unsent write, and has not finished yet. Each
+// key maps to its newest unsent write, or to nil if none is left. See loader.postpone.
 func (w *syncWait) postponed(s *Shard, log int) map[string]*origin.Owed {
 	writes := map[string]*origin.Owed{}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(s.loader.postponed)), maps.Keys(s.loader.following.unloading))
@@ -189,8 +189,8 @@ func (w *syncWait) covers(log, slot int) bool {
 	return log == Whole || w.engine.layout.FirstSlot(log) <= slot && slot < w.engine.layout.EndSlot(log)
 }
 
-// awaitWrites calls then once each write has either reached the origin and had its key deleted, or been superseded by a
-// newer write.
+// awaitWrites waits until each write has either reached the origin and had its key deleted, or been superseded by a
+// newer write. It then runs the callback.
 func (w *syncWait) awaitWrites(s *Shard, writes map[string]*origin.Owed, then func()) {
 	maps.DeleteFunc(writes, func(key string, write *origin.Owed) bool {
 		if newest := w.engine.backlogOf([]byte(key)).Newest([]byte(key)); newest != nil {
@@ -205,8 +205,8 @@ func (w *syncWait) awaitWrites(s *Shard, writes map[string]*origin.Owed, then fu
 	w.again(s, func() { w.awaitWrites(s, writes, then) })
 }
 
-// confirm calls then once this node has confirmed that it leads the log (or its children, after a split) and has
-// finished cleaning up its keys.
+// confirm waits until this node has confirmed that it leads the log (or its children, after a split) and has finished
+// cleaning up the log's keys. It then runs the callback.
 func (w *syncWait) confirm(s *Shard, log int, then func()) {
 	retry := func() { w.again(s, func() { w.confirm(s, log, then) }) }
 	if log == Whole {
@@ -231,8 +231,8 @@ func (w *syncWait) confirm(s *Shard, log int, then func()) {
 	})
 }
 
-// ledShards returns the logs that currently make up a shard, and reports whether all of them are ready. It ends the
-// wait if this node does not expect to lead one of them.
+// ledShards returns the logs that currently make up a shard. ready is true if this node leads all of them and has
+// finished their cleanups. It ends the wait if this node does not expect to lead one of them.
 func (w *syncWait) ledShards(s *Shard, shard int) (logs []*Log, ready bool) {
 	e, routes := w.engine, w.engine.shared.Routes()
 	if e.server.Log(shard) == nil { // the routes include a split that this node has not applied yet

@@ -37,8 +37,8 @@ type backlogMark struct {
 const unsentPeriod = 10 * time.Millisecond // polling interval
 
 // originWait implements ORIGIN WAIT milliseconds. It waits until all writes so far have reached the origins, and
-// returns the number that have not. That includes refused writes, although it does not wait for them. It also counts
-// writes in shards that this node does not lead, because a shard may currently have no leader.
+// returns the number that have not. That includes refused writes, although it does not wait for them. It normally also
+// counts writes in shards that this node does not lead, because a shard may currently have no leader.
 func originWait(e *Engine, c Caller, call *cache.Call) {
 	limit, ok := handler.ParseTimeout(call, call.Args[2])
 	if !ok {
@@ -48,7 +48,9 @@ func originWait(e *Engine, c Caller, call *cache.Call) {
 		limit = handler.LongestWait
 	}
 	w := &unsentWait{engine: e, until: e.sys.Elapsed() + limit, unread: slices.Clone(e.server.Logs())}
-	if e.sharded() && (c.Session().Relays() || c.Session().Divided()) { // the sender adds up the leaders' counts
+	// If the command was forwarded or divided, its sender adds up the counts from all leaders. So count only the shards
+	// that this node leads.
+	if e.sharded() && (c.Session().Relays() || c.Session().Divided()) {
 		w.unread = nil
 		e.eachLed(func(l *Log) { w.unread = append(w.unread, l) })
 	}
@@ -65,8 +67,8 @@ func (w *unsentWait) later() {
 	w.engine.server.HoldShards(unsentPeriod, w.poll)
 }
 
-// missing counts the writes that have not reached their origins: those that still may, and those that are waiting for
-// ORIGIN RETRY or DROP.
+// missing counts the writes that have not reached their origins. Unsent writes may still arrive, while refused ones are
+// waiting for ORIGIN RETRY or DROP.
 func (w *unsentWait) missing() (unsent, refused int) {
 	w.followSplits()
 	w.unread = slices.DeleteFunc(w.unread, func(l *Log) bool {
@@ -83,7 +85,7 @@ func (w *unsentWait) missing() (unsent, refused int) {
 		if b := m.log.backlogs.find(m.pattern, m.partition); b != nil {
 			unsent, refused = unsent+b.Until(m.last), refused+len(b.Refused())
 		} else if m.log.port.Installing() {
-			unsent++ // the snapshot is being read
+			unsent++ // keep waiting until the snapshot has restored the backlog
 		}
 	}
 	return unsent, refused
@@ -127,7 +129,8 @@ func originRefused(e *Engine, _ Caller, call *cache.Call) {
 	handler.AppendList(call.Reply, all)
 }
 
-// findRefused looks up a refused write by the ID that ORIGIN REFUSED shows. The results are nil if there is none.
+// findRefused looks up a refused write in the logs that this node leads, by the ID that ORIGIN REFUSED shows. The
+// results are nil if there is no such write.
 func (e *Engine) findRefused(id string) (in *Log, of *backlog, write *origin.Owed) {
 	parts := strings.Split(id, "-")
 	if len(parts) != 3 {
@@ -150,7 +153,7 @@ func (e *Engine) findRefused(id string) (in *Log, of *backlog, write *origin.Owe
 const errOvertaken = "ORIGIN refused: the key has a newer write, which this one would overwrite; " +
 	"use ORIGIN DROP, and write the value again if you want it"
 
-// changeRefused returns the handler for ORIGIN RETRY or DROP. change is the recordCommand's first argument.
+// changeRefused returns the handler for ORIGIN RETRY or DROP. change is "retried" or "dropped"; see recordCommand.
 func changeRefused(change string) func(*Engine, Caller, *cache.Call) {
 	return func(e *Engine, c Caller, call *cache.Call) {
 		l, b, u := e.findRefused(string(call.Args[2]))
@@ -255,7 +258,7 @@ type headDrop struct {
 	reply  func(func(*resp.Reply))
 }
 
-// setAside is the first step. It reschedules itself while a store is in flight.
+// setAside logs the write as refused, and then as dropped. It reschedules itself while a store is in flight.
 func (d *headDrop) setAside() {
 	switch b := d.of; {
 	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.partition) != b:

@@ -11,8 +11,8 @@
 //	following      the origin reports changes by other programs, and the affected keys are deleted from the cache
 //
 // Two rules apply to all modes. First, only requests wait for an origin, never actors. Second, if the node has a log,
-// only the leader loads and stores keys, and it writes each result to the log as a command, so that the replicas stay
-// identical.
+// only the leader fills the cache and writes to the origin. It replicates the resulting changes as commands in the log,
+// so that the replicas stay identical.
 //
 // # Types
 //
@@ -23,7 +23,7 @@
 //	Log          in each log             write-behind backlogs; entries in flight; leadership changes
 //	originActor  one for each origin     calls the driver, behind a circuit breaker
 //
-// The package reaches the node only through [Server], [ShardPort], [LogPort], [Sender] and [Caller]. It has no sockets,
+// The package calls the node through [Server], [ShardPort], [LogPort], [Sender] and [Caller]. It has no sockets,
 // and takes time and randomness from the actor system, so the simulations in packages node and clustertest run it
 // unchanged. Most of its tests are in those packages.
 //
@@ -55,10 +55,10 @@
 //
 // The invariants are:
 //
-//   - A write, a deletion or a notice during a load makes the load outdated. Its value never enters the cache, and its
+//   - A write, a deletion or a notice during a load makes the load outdated. Its value is not cached, and its
 //     clients retry. Only a reader that has already waited several times gets the value anyway; see borrowsAt.
-//   - In a cluster, a node that does not lead the shard never loads a key. It returns the request, which then goes to
-//     the leader.
+//   - In a cluster, a node that does not lead the shard never loads a key for a client. It returns the request, which
+//     then goes to the leader.
 //   - A write enters the log only if the keys that it needs will exist when it is applied, or are absent from their
 //     origin. See logHook.
 //
@@ -76,7 +76,8 @@
 // The invariants are:
 //
 //   - The cache never shows a value that the origin has not accepted. A refused write changes nothing.
-//   - The writes of one command or transaction go into one store, and the writes to one key reach the origin in order.
+//   - Within a shard, the writes of one command or transaction go into one store. The writes to one key reach the
+//     origin in order.
 //   - A client whose write may or may not have reached the origin receives UNKNOWN.
 //   - A new leader stores nothing while a store by the previous leader could still take effect. See writerFencing.
 //
@@ -96,7 +97,8 @@
 //   - Only log entries change the backlogs, and snapshots include them, so an acknowledged write survives a failover or
 //     a restart.
 //   - While a key has an unsent write, loading the key returns that write rather than the older row.
-//   - A write that the origin refuses is set aside until ORIGIN RETRY or DROP, and its key is deleted from the cache.
+//   - A write that the origin refuses is set aside for ORIGIN RETRY or DROP, up to a limit (see origin.MostRefused).
+//     Its key is deleted from the cache, unless the key has a newer write.
 //
 // # Following
 //
@@ -113,8 +115,8 @@
 //   - A notice never carries a value. Rows come only from loads, so a duplicate or late notice is harmless.
 //   - Whenever notices may have been lost, all keys that they could affect become stale copies. That happens after a
 //     reconnect, when notices arrive later than the lag option allows, and after a failover (see cleanup).
-//   - A notice for a key with an unsent write takes effect after that write has reached the origin. See
-//     loader.postpone.
+//   - A notice for a key with an unsent write takes effect after that write has reached the origin, for up to
+//     maxPostponed keys. See loader.postpone.
 //
 // # Files
 //

@@ -14,13 +14,13 @@ import (
 
 // cleanup invalidates the followed keys that a log's previous leader may have failed to delete. Only a leader acts on
 // an origin's change notices, so those that arrive during a failover are lost, and the old values would stay until they
-// expire. A new leader therefore makes all of the log's followed keys stale, and clients wait until their key has been
-// handled. Package freshness explains how a planned handover keeps most keys.
+// expire. A new leader therefore makes all of the log's followed keys stale, so that they are reloaded before use, and
+// clients wait until their key has been handled. Package freshness explains how a planned handover keeps most keys.
 //
 // A cleanup exists for as long as its commands are in flight in the log.
 type cleanup struct {
 	unknown map[int]func(key []byte) bool // by origin ID; selects the keys to make stale
-	wanted  map[uint64]time.Duration      // by key hash; when clients stop waiting for the key (see holds)
+	wanted  map[uint64]time.Duration      // by key hash, the time until which clients wait; see mustWait
 }
 
 // maxWanted limits the size of cleanup.wanted. At the limit the map is cleared, so some keys are loaded an extra time.
@@ -140,7 +140,8 @@ func (l *Log) cleanup() *cleanup {
 // awaitsCleanup reports whether a batch has to wait, because it may use a value that is about to become stale.
 func (l *Log) awaitsCleanup(b *cache.Batch) (waits bool) {
 	work := l.cleanup()
-	if work == nil || l.engine.server.Paused() { // the log accepts no writes during a pause
+	// The log accepts no writes during a pause, so the cleanup cannot advance and waiting would not help.
+	if work == nil || l.engine.server.Paused() {
 		return false
 	}
 	for c := b.First; c != nil; c = c.Next {
@@ -227,8 +228,8 @@ func (h handover) Vouch(shard int, token uint64, patterns []string, done func())
 }
 
 // cleanupState upholds the lag option's guarantee for reads on followers. Only a new leader knows which keys its
-// cleanup has not reached yet. So from the first entry of a new term, followers distrust their copies of keys with that
-// option and treat reads of them as misses, until the leader logs a record that its cleanup is done.
+// cleanup has not reached yet. So from the first entry of a new term, followers pass reads of keys with that option on
+// to the leader, until the leader logs a record that its cleanup is done.
 //
 // The zero value has seen no such record.
 type cleanupState struct {
@@ -260,8 +261,8 @@ func (s *Shard) announceCleanups() {
 	}
 }
 
-// MayReadStale reports whether a client's batch might read a value that the shard's previous leader failed to delete.
-// If so, the node must not run it as a local read.
+// MayReadStale reports whether a client's batch might violate the lag option, by reading a value that the shard's
+// previous leader failed to delete. If so, the node must not run it as a local read.
 func (l *Log) MayReadStale(r *commit.Request) bool {
 	if l.hook == nil || !l.engine.clustered || !senderOf(r).FromClient() {
 		return false
@@ -269,7 +270,8 @@ func (l *Log) MayReadStale(r *commit.Request) bool {
 	switch b := r.Batch; {
 	case !l.shard.loader.following.hasLag, l.backlogs.cleanupState.done():
 		return false
-	case b.First == nil, b.First.Answered(), b.Slices() > 0: // the call has already started on this node
+	// The batch has finished, or its next call has already started on this node.
+	case b.First == nil, b.First.Answered(), b.Slices() > 0:
 		return false
 	case l.Leads(): // the batch may have arrived before the election
 		return l.awaitsCleanup(b)
@@ -289,7 +291,8 @@ func (e *Engine) namesLagKey(b *cache.Batch) bool {
 	return false
 }
 
-// Withhold makes the session send a read that may be stale to the leader.
+// Withhold implements commit.Hook. If a read might return a stale value here, it makes the session send that read to
+// the leader.
 func (h *logHook) Withhold(r *commit.Request) bool {
 	stale := h.log.MayReadStale(r)
 	senderOf(r).SetNeedsLeader(stale)

@@ -14,7 +14,7 @@ import (
 // follower receives the change notifications (notices) of one origin with the follow option. Without notices, a row
 // that another application changes would stay outdated in the cache until its TTL expires. The follower passes each
 // changed key to its shard actor, which deletes it. Notices can be lost when the connection drops, so when they resume,
-// everything that was loaded earlier becomes a stale copy.
+// everything that was loaded earlier becomes a stale copy, which clients see only while the origin is down.
 //
 // It implements freshness.Follower and is called from the driver's goroutines.
 type follower struct{ *originActor }
@@ -40,7 +40,7 @@ func newFollowState(cfgs []config.Origin) followState {
 	}
 }
 
-// voidChecks cancels the verify checks of the keys that satisfy fits.
+// voidChecks cancels the verify checks of the keys for which fits returns true.
 func (f *followState) voidChecks(fits func(key []byte) bool) {
 	for key, c := range f.checks {
 		c.Void = c.Void || fits([]byte(key))
@@ -52,8 +52,8 @@ type notice struct {
 	originID int // or allOrigins
 	keys     [][]byte
 	all      bool   // any key loaded from the origin may have changed
-	glob     []byte // with all, selects only the keys that match this pattern; may be nil
-	found    int    // with all, receives the number of keys that became stale
+	glob     []byte // if all is set, an optional pattern that restricts the keys
+	found    int    // if all is set, receives the number of keys that became stale
 	done     *actor.Join
 }
 
@@ -94,11 +94,12 @@ func (f follower) Began(done func()) {
 	})
 }
 
-// ChangedAll implements freshness.Follower. watchLag also calls it, so it cannot rely on the single mailbox slot that
-// notify uses.
+// ChangedAll implements freshness.Follower. watchLag may call it while another notice is in flight, and notify can
+// count on only one mailbox slot per origin. So it uses Mailbox.After, which works even if the mailbox is full.
 func (f follower) ChangedAll(why freshness.Reason, done func()) {
 	f.invalidated(why)
-	if f.cfg.KeepsLifetimes() { // the Redis server may have gained keys by now
+	// The Redis server may have gained keys that a running fill has missed; see Engine.losses.
+	if f.cfg.KeepsLifetimes() {
 		f.gaps.Add(1)
 	}
 	join := new(actor.Join)
@@ -107,7 +108,9 @@ func (f follower) ChangedAll(why freshness.Reason, done func()) {
 		s.port.After(0, func() { s.noticed(&notice{originID: f.id, all: true, done: join}) })
 	}
 	join.OnZero(func() {
-		if why != freshness.Late { // late notices will still report the new rows, or the stream will restart
+		// Look for new rows, unless the notices are merely late. In that case they will still report those rows, or the
+		// stream will restart and cause another call.
+		if why != freshness.Late {
 			f.after(0, f.relist)
 		}
 		done()
@@ -192,7 +195,8 @@ func (s *Shard) touchMissing(key []byte, now cache.Millis) {
 	}
 }
 
-// unload deletes a key that has changed in its origin, and calls ended when it is done.
+// unload deletes a key that has changed in its origin. It calls ended once the deletion is done, has been postponed, or
+// turns out to be unnecessary.
 func (s *Shard) unload(key []byte, now cache.Millis, ended func()) {
 	k := s.engine.layout.Key(key)
 	cached := s.space.Exists(0, &k, now) || s.space.HasStale(&k, now) || s.loader.pending.has(&k)

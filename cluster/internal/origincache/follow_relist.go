@@ -20,7 +20,7 @@ type relisting struct {
 
 const (
 	relistPause   = time.Second // delay after a failure, and between passes
-	relistBacklog = 1000        // the next page waits while a shard actor has this many wanted keys
+	relistBacklog = 1000        // the next page waits while this many keys are queued for loading
 )
 
 // relist starts a pass if the origin needs one. If a pass is already running, it schedules another.
@@ -35,8 +35,8 @@ func (a *originActor) relist() {
 	}
 }
 
-// relistFrom requests the page that follows the cursor after. The pass ends early if the origin is removed or memory is
-// full.
+// relistFrom requests the next page of keys, starting from the given cursor. The pass ends early if the origin is
+// removed or memory is full.
 func (a *originActor) relistFrom(after []byte) {
 	if a.removed.Load() || a.engine.server.MemoryFull() {
 		a.relisting = relisting{}
@@ -79,7 +79,8 @@ func (a *originActor) wantAll(keys [][]byte, done func()) {
 	taken.OnZero(done)
 }
 
-// wantPage waits until the wanted queue is short enough, and then calls reloadIfIndexed for each key that is missing.
+// wantPage waits until m.wanted has fewer than relistBacklog keys, and then calls reloadIfIndexed for each key that is
+// missing.
 func (m *maintenance) wantPage(keys [][]byte, done func()) {
 	if m.wanted.Len() >= relistBacklog && !m.origin.removed.Load() {
 		m.shard.port.After(fillPause, func() { m.wantPage(keys, done) })

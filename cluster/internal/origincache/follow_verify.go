@@ -32,7 +32,9 @@ const (
 	verifyTimeout  = 5 * time.Second  // if a check's barrier takes longer, the check ends without a result
 	staleServedFor = 20 * time.Second // how long origin.Table.Extend keeps a stale value in use
 	wrongShownFor  = 10 * time.Minute // how long the origin-differs finding is shown
-	expiresSoon    = 1000             // milliseconds; a row this close to expiry may be gone by the database's clock
+	// expiresSoon is in milliseconds. A key this close to expiry is not checked, because by the database's clock its
+	// row may already be gone.
+	expiresSoon = 1000
 )
 
 // tick runs once a second until the origin is removed.
@@ -129,12 +131,13 @@ func (v *verification) continueOrEnd(err error, next func()) {
 	v.shard.port.Hold(next)
 }
 
-// judge compares a loaded value with the cached one, and takes the next step.
+// judge compares a loaded value with the cached one. After a first mismatch, it waits for any notices in flight and
+// loads the key again. If the mismatch is confirmed, it reports the key and deletes it.
 func (v *verification) judge(found *origin.Found) {
 	s, e, stats := v.shard, v.shard.engine, &v.of.fresh
 	v.key = e.layout.Key(v.key.Bytes) // its shard may have split
 	replaced := *s.loader.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.staleCount
-	arbitrary := found.Warning != "" // the query may have returned several rows
+	arbitrary := found.Warning != "" // the value may come from any one of several rows
 	v.Void = v.Void || replaced || arbitrary || !s.verifiable(v.of, v.key.Bytes)
 
 	switch v.Judge(v.digestOf(found), v.digestIn(s.space)) {
@@ -224,7 +227,8 @@ func (m *maintenance) isEdited(k *cache.Key) bool {
 	return m.edited.Has(k.Bytes) || m.editsLost && looksEdited(deadline, m.shard.space.IsFirm(k))
 }
 
-// looksEdited reports whether a copy has the kind of deadline that an edit leaves behind: a firm one, or none.
+// looksEdited reports whether a copy's expiration is what an edit leaves behind: a hard TTL (a firm deadline), or no
+// TTL at all.
 func looksEdited(deadline cache.Millis, firm bool) bool { return firm || deadline == 0 }
 
 var _ cache.OriginEdits = (*loader)(nil)

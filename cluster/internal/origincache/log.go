@@ -13,12 +13,12 @@ import (
 const Whole = cache.ShardNumbers
 
 // Log is the Engine's state for one log: a shard's Raft log, or a standalone server's journal. Replicas must stay
-// identical, but an origin could give each of them a different answer. So only the leader talks to the origins, and it
-// writes each result to the log as a command. A Log holds the leader's state for this, and the replicated state from
-// which the next leader continues.
+// identical, but an origin could give each of them a different answer. So only the leader loads values into the cache
+// and sends writes to the origins, and it replicates the resulting changes as commands in the log. A Log holds the
+// leader's state for this, and the replicated state from which the next leader continues.
 //
 // Every log needs a Log, even on a node without origins, because it may contain unsent writes for an origin that is no
-// longer configured. Callers of its methods must hold the log's keys, by running on its actor or by holding all actors.
+// longer configured. Callers of its methods must hold the shard actors that own the log's keys.
 type Log struct {
 	*commit.Pipeline // owned by the node
 
@@ -56,8 +56,9 @@ func (l *Log) Init(e *Engine, o LogOptions) {
 	l.State = &l.backlogs
 }
 
-// LeadChanged handles this node gaining or losing leadership of the log. It ends the previous term's writes. A new
-// leader then fences its predecessor and cleans up the followed keys. The node calls it after informing the pipeline.
+// LeadChanged handles this node gaining or losing leadership of the log. It abandons the write-throughs in flight. A
+// new leader also starts a writerFencing for each write-through origin, and a cleanup of the followed keys. The node
+// calls it after informing the pipeline.
 func (l *Log) LeadChanged(leads bool) {
 	l.ledSince = l.engine.now()
 	l.hook.leadMoved(l.Number, leads)
@@ -74,7 +75,8 @@ func (l *Log) LeadChanged(leads bool) {
 	}
 }
 
-// proceed makes the log process the requests that a task has added. The journal does so anyway at the end of each turn.
+// proceed makes a shard's log process the requests that were just added to its pipeline. The journal needs no such
+// call, because it processes them at the end of each turn.
 func (l *Log) proceed() {
 	if l.Number != Whole {
 		l.Advance()
@@ -129,7 +131,7 @@ func (l *Log) newRecord(b *backlog, keys []cache.Key, change string, args ...str
 	c := cache.Call{Cmd: recordCommand, Now: l.engine.now(), Keys: keys}
 	c.Args = [][]byte{[]byte(recordCommand.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.partition))}
 	if keys == nil {
-		c.Marks = cache.Loaded // the record changes no values
+		c.Marks = cache.Loaded // otherwise logHook.Accept would mistake a record without keys for a flush
 	}
 	for _, arg := range args {
 		c.Args = append(c.Args, []byte(arg))

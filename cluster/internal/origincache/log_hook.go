@@ -13,18 +13,19 @@ import (
 
 // logHook makes sure that the keys an entry's commands need are cached when the entry is applied. Replicas apply
 // entries without consulting the origin, so an uncached key would be treated as nonexistent, and INCR would start from
-// 0. The leader therefore loads a batch's keys before it writes the batch to the log. A loaded value is itself a
-// command in the log, just like a client's write:
 //
-//	client   GET k ---------------> Missing --wantedKey--> originActor
-//	client   ... waits              loaded  <--loadedKey-- originActor
-//	                                | `load k ..`: pipeline, entry, log
-//	client   GET k <--- value ----- updatesEnded, after the command has been applied
+//  0. The leader therefore loads a batch's keys before it writes the batch to the log. A loaded value is itself a
+//     command in the log, just like a client's write:
+//
+//     client   GET k ---------------> Missing --wantedKey--> originActor
+//     client   ... waits              loaded  <--loadedKey-- originActor
+//     | `load k ..`: pipeline, entry, log
+//     client   GET k <--- value ----- updatesEnded, after the command has been applied
 //
 // The leader must know which keys will exist when the next entry is applied. These are the keys that exist now, except
 // for those that an entry in flight may delete. The hook therefore tracks the entries in flight and the origin keys
-// that they write. While such an entry is in flight, its keys are not loaded, and clients that miss on one of them wait
-// for the entry.
+// that they write. While such an entry is in flight, its keys are normally not loaded, and clients that miss on one of
+// them wait for the entry.
 //
 // It implements commit.Hook and belongs to its log's actor.
 type logHook struct {
@@ -43,7 +44,7 @@ type pendingEntry struct {
 	seed  uint64
 	keys  []pendingKey
 	loads []pendingKey // the keys whose loaded values the entry stores
-	whole bool         // the entry deletes all keys
+	whole bool         // the entry has a write without keys, which may be a flush
 
 	closed bool // the entry accepts no more calls
 	ended  bool
@@ -60,7 +61,7 @@ type pendingKey struct {
 // hashes, since a collision is about as unlikely as memory corruption.
 type pendingWrites struct {
 	keys    map[uint64]pendingWrite
-	emptied *pendingEntry // the entry that deletes all keys, or nil
+	emptied *pendingEntry // the last entry that may flush all keys, or nil
 	waiting map[uint64][]origin.Waiter
 	updates []*updateQueue // one queue per log
 	loads   map[uint64]pendingLoad
@@ -106,13 +107,13 @@ func (l *Log) attachHook() {
 	l.Hook = l.hook
 }
 
-// has reports whether an entry in flight writes a key.
+// has reports whether an entry in flight may write or flush a key.
 func (w *pendingWrites) has(k *cache.Key) bool {
 	_, ok := w.keys[k.Hash]
 	return ok || w.emptied != nil
 }
 
-// loadMissing requests the keys that a call needs and that may not exist when the next entry is applied. next is
+// loadMissing requests the keys that a call needs and that may not exist when the next entry is applied. It returns
 // cache.Unknown if the call can proceed, cache.Awaited if it must wait, and cache.Failed if it fails with errMsg.
 func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
@@ -213,11 +214,13 @@ func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) 
 	}
 }
 
-// Admit ends the entry before any call that needs a key to be loaded first. If the key cannot be loaded, the call
-// fails.
+// Admit implements commit.Hook. It ends the entry before any call that needs a key to be loaded first. The call fails
+// if the key cannot be loaded, or if it is a write that must be refused (see logHook.refusal).
 func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) commit.Decision {
 	if r.Pop || r.Batch.Borrows() {
-		return commit.Proceed // see waiter.pop in package node, and Divert
+		// A blocked client's pop loads no keys (see waiter.pop in package node). A read that has borrowed a load's
+		// result already has its value (see Divert).
+		return commit.Proceed
 	}
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
@@ -260,7 +263,9 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 // calls run before the origin receives the values.
 func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, judge commit.Judge) commit.Decision {
 	b := r.Batch
-	if c != b.First && b.Borrows() { // the first call must run as a read, because an entry cannot use a cache.Loan
+	// The first call reads a borrowed value (a cache.Loan), which a log entry cannot use. So it must run as a plain
+	// read, and the later calls wait.
+	if c != b.First && b.Borrows() {
 		return commit.Wait
 	}
 	if c != b.First && h.Previews(c) {
@@ -314,7 +319,8 @@ func (h *logHook) Forget() {
 // Accept records that a call is part of the next entry. Loads of the keys that it writes become outdated.
 func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
-		if c.Cmd.Name == cache.Unload.Name { // the key may still exist in the origin
+		// An unloaded key may still exist in the origin, so later calls must load it again.
+		if c.Cmd.Name == cache.Unload.Name {
 			h.noteChange(&c.Keys[0], now, 0, false)
 		} else if c.Cmd == entry.Load {
 			k := &c.Keys[0]
@@ -330,7 +336,9 @@ func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 			ld := h.engine.shards[o].loader
 			ld.Emptied()
 			ld.pending.emptied = h.open()
-			if c.Cmd.Handler == nil { // not a script, which cannot flush write-behind keys
+			// A script (a command with a Handler) cannot flush write-behind keys, so it leaves the writes in flight
+			// intact.
+			if c.Cmd.Handler == nil {
 				ld.pending.noteFlush()
 			}
 		}
@@ -484,7 +492,9 @@ func (ld *loader) existsUntil(k *cache.Key, now cache.Millis) cache.Millis {
 	switch w := ld.pending.keys[k.Hash]; {
 	case !ld.pending.has(k):
 		return ld.cachedUntil(k, now)
-	case w.by != nil && w.by.closed: // the log may refuse that entry and accept the next one
+	// The log may refuse the entry that writes the key and still accept the next one, so assume the worse of the two
+	// outcomes.
+	case w.by != nil && w.by.closed:
 		return min(w.until, ld.cachedUntil(k, now))
 	default:
 		return w.until

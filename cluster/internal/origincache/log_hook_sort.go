@@ -33,7 +33,7 @@ func (h *logHook) loadSortKeys(b *cache.Batch, c *cache.Call, now cache.Millis) 
 		return cache.Unknown, ""
 	}
 	for c := range b.Unit() {
-		c.Bound, c.Spare = h.log.port.Bound() // only for the dry run; the entry sets its own limits
+		c.Bound, c.Spare = h.log.port.Bound() // memory limits for LoadSorted's dry run only
 	}
 	next, errMsg = space.LoadSorted(b, b.First, now)
 	if next != cache.Unknown || h.log.Terms.Level >= level.Rehearsals {
@@ -64,5 +64,5 @@ func (ld *loader) Patterns() (all []string) {
 	return all
 }
 
-// Writes returns a key's counter in writeCounts.
+// Writes returns a counter that changes whenever a client's write to k is sent to its origin. See writeCounts.
 func (ld *loader) Writes(k *cache.Key) uint32 { return *ld.writes.of(k.Hash) }

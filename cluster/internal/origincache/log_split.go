@@ -7,9 +7,9 @@ import (
 	"duva/cache"
 )
 
-// To an origin, a split looks like a leadership change: the child shards inherit the outboxes that their leaders must
-// close (see writerFencing), and the backlogs for their keys. That is safe at any time. PrepareSplit only spares
-// clients errors, and keeps a transaction's writes in a single store.
+// To an origin, a split looks like a leadership change. The child shards inherit the backlogs for their keys, and their
+// leaders block late writes from the parent's leader (see writerFencing). A split is therefore safe at any time.
+// PrepareSplit exists only so that clients see no errors, and so that a transaction's writes reach the origin together.
 
 // drainTime limits how long PrepareSplit delays writes. After that, the split is postponed. It is well below
 // commit.Patience and an origin's default timeout, either of which would make the writes fail.

@@ -2,30 +2,31 @@ package origincache
 
 import "duva/cache"
 
-// update is a change to the cache that results from a finished load or from a notice.
+// update is a change to the cache that results from a finished load or from an invalidation. An invalidation deletes a
+// key or makes it stale, typically after the origin has reported a change.
 type update struct {
-	*loadedKey                  // nil for a notice
+	*loadedKey                  // nil for an invalidation
 	args           [][]byte     // the command to run on the key, or nil to leave the cache unchanged
-	client         int64        // LoadingClient or SilentClient
+	client         int64        // LoadingClient or SilentClient; 0 for an invalidation
 	deadline       cache.Millis // the value's expiration time
 	overLimitUntil cache.Millis // when a value that exceeds maxmemory expires, or 0 if the value fits
 	errMsg         string       // why the value cannot be cached
 	unfit          bool         // the log has no room for the value
-	ended          func()       // for a notice, called when the update is done
+	ended          func()       // for an invalidation, called when the update is done
 }
 
 // updateQueue batches the updates for one log. A thousand loads may finish at once, and one request for each would
 // overflow the log's mailbox. So only one batch is in flight at a time, while the next one accumulates. The limits on
 // loads and notices bound the number of updates.
 //
-// A client may write a key while its update is queued, so judge checks that the update is still valid only when the
-// entry is built.
+// A client may write a key while its update is queued, so the check that the update is still valid is deferred until
+// the entry is built; see updateQueue.judge.
 type updateQueue struct {
 	loader  *loader
 	log     int // the number of the log
 	waiting []*update
-	held    bool // the log refused a notice, so nothing is sent until the next sweep
-	urgent  bool // the next batch retries such a notice, so it goes ahead of client writes that could block it again
+	held    bool // the log refused an invalidation, so nothing is sent until the next Shard.Sweep
+	urgent  bool // the next batch is such a retry, so it goes ahead of client writes that could block it again
 	sent    []*update
 }
 
@@ -41,7 +42,7 @@ func (s *Shard) updatesFor(u *update) *updateQueue {
 	return s.loader.pending.updates[s.engine.logPosition(int(s.engine.layout.Key(u.args[1]).Shard))]
 }
 
-// send submits the waiting updates, unless a batch is already in flight.
+// send submits the waiting updates, unless a batch is already in flight or q.held is set.
 func (q *updateQueue) send(now cache.Millis) {
 	if q.held || len(q.sent) > 0 || len(q.waiting) == 0 {
 		return
@@ -65,10 +66,10 @@ func (q *updateQueue) judge(c *cache.Call) cache.Verdict {
 	ld, u := q.loader, q.sent[c.Seed]
 	switch k := &c.Keys[0]; {
 	case u.loadedKey != nil && !ld.table.Current(&u.load):
-		return cache.Touched // the load is outdated
+		return cache.Touched // drop the update, because the load is outdated
 	case c.Cmd.Name != cache.Outdate.Name:
 	case !ld.shard.space.IsLoaded(k) && ld.pending.loads[k.Hash].by == nil:
-		return cache.Touched // a client wrote the value
+		return cache.Touched // drop the update, because the key no longer holds a loaded value
 	case ld.pending.has(k):
 		// An earlier call, such as a script, may or may not write the key, so retry the update later.
 		return cache.Down
@@ -76,7 +77,7 @@ func (q *updateQueue) judge(c *cache.Call) cache.Verdict {
 	return cache.Accepted
 }
 
-// updatesEnded completes the loads and notices of a finished batch, and requeues the notices that the log refused.
+// updatesEnded completes the updates of a finished batch, and requeues the invalidations that the log refused.
 func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 	now, sent, ran := s.timeIn(q.log), q.sent, true
 	replies := b.Reply.AppendTo(nil)
@@ -106,8 +107,8 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 	q.send(now)
 }
 
-// unstored handles a loaded value that the log did not accept. If the log never will, the waiting clients get the value
-// anyway. Otherwise they retry, possibly on another node.
+// unstored handles a loaded value that the log did not accept. If the refusal is permanent, waiting readers get the
+// value anyway, and writers give up after a few attempts. Otherwise the clients retry, possibly on another node.
 func (s *Shard) unstored(u *update, never bool) {
 	u.args, u.errMsg, u.unfit = nil, "", never
 	if !never {
@@ -115,7 +116,7 @@ func (s *Shard) unstored(u *update, never bool) {
 	}
 }
 
-// sendAgain retries the notices that the log refused.
+// sendAgain retries the invalidations that the log refused.
 func (s *Shard) sendAgain(now cache.Millis) {
 	for _, q := range s.loader.pending.updates {
 		if q.held {

@@ -10,7 +10,8 @@ import (
 	"duva/resp"
 )
 
-// This file defines everything that the package needs from its node. The adapters are in cluster/node/origins.go.
+// This file defines the interfaces through which the package calls its node. The adapters are in
+// cluster/node/origins.go.
 
 // Server is an Engine's view of its node. Any goroutine may call its methods, unless their comments say otherwise.
 type Server interface {
@@ -53,8 +54,8 @@ type Server interface {
 	// holds a shard actor.
 	HasBlocked() bool
 
-	// Wake makes the clients that are blocked on keys retry their commands. The caller holds a shard actor, and gives
-	// up ownership of keys.
+	// Wake makes the clients that are blocked on the given keys retry their commands. The caller holds a shard actor,
+	// and must not use the slice afterwards.
 	Wake(keys []cache.Key)
 
 	// AnnounceAll calls ShardPort.Announce for every shard actor. The caller holds them all.
@@ -109,8 +110,8 @@ type ShardPort interface {
 	// to date.
 	AdoptIndexes()
 
-	// Confirm uses a linearizable read to check that this node leads logs, which belong to the actor. On success it
-	// calls then while holding the actor. Otherwise it calls failed, from any goroutine.
+	// Confirm uses a linearizable read to check that this node leads the given logs, which belong to the actor. On
+	// success it runs the last callback while holding the actor. Otherwise it calls failed, from any goroutine.
 	Confirm(logs []*Log, failed func(error), then func())
 }
 
@@ -157,8 +158,8 @@ type Sender interface {
 	// MayBlock reports whether the request's next command may block, as BLPOP does.
 	MayBlock() bool
 
-	// Completion returns the join that hands the request back to its client. It is nil if no client is waiting for the
-	// request, as with evictions and pops on behalf of blocked clients.
+	// Completion returns the join that hands the request back to its sender. It is nil for some of the node's own
+	// requests, such as evictions and pops on behalf of blocked clients.
 	Completion() *actor.Join
 
 	// SetAwaited records whether the request is waiting for keys. If so, its client resubmits it to the same node,
@@ -188,7 +189,7 @@ type Caller interface {
 	// Routes returns the routes that the session used to send the command here. It is nil on a standalone server.
 	Routes() *session.Routes
 
-	// SetSynced records whether the client sent ORIGIN SYNC on its own behalf. From then on, its reads must see the
+	// SetSynced records whether the client sent ORIGIN SYNC on its own behalf. If so, its later reads must see the
 	// deletions that it waited for, even with --reads local.
 	SetSynced(synced bool)
 

@@ -14,7 +14,7 @@ import (
 // exhaust the machine's memory.
 //
 // All of a node's origins share the budget. When it is used up, new loads wait, and fail after their origin's timeout.
-// A value that is larger than the whole budget is loaded on its own.
+// Values that are expected to exceed the whole budget are loaded one at a time.
 type loadBudget struct{ bytes atomic.Int64 }
 
 const (
@@ -24,7 +24,7 @@ const (
 	overLimitTime   = cache.Millis(1000)    // how long a value may stay cached beyond maxmemory
 )
 
-// full reports whether there is no room for another value of the given size.
+// full reports whether there is no room for another value of the given size. An unused budget has room for any value.
 func (b *loadBudget) full(size int64) bool {
 	n := b.bytes.Load()
 	return n > 0 && n+size > loadBudgetBytes
@@ -77,14 +77,15 @@ func (a *originActor) measure(m *loadedKey) {
 	a.size = max(size, a.size-a.size/8)
 }
 
-// overLimit accounts for loaded values that do not fit in maxmemory. They stay cached for at most a second, so that the
-// waiting clients can read them. Values that expire at about the same time share one overLimit.
+// overLimit accounts for a group of loaded values that do not fit in maxmemory. Each stays cached for at most a second,
+// so that the waiting clients can read it. The group's bytes are released when its last value expires.
 type overLimit struct{ until, bytes int64 }
 
-const overLimitGroup = 100 // minimum milliseconds between the deadlines of two groups
+// overLimitGroup is in milliseconds. A value joins the newest group unless it expires at least this much later.
+const overLimitGroup = 100
 
 // releaseBudget releases a load's share of the budget once its value has been cached or dropped. If the value does not
-// fit in maxmemory, until is its expiration time, and the share is released only then. Otherwise until is 0.
+// fit in maxmemory, until is its expiration time, and the share is released no earlier than that. Otherwise until is 0.
 func (s *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
 	ld := s.loader
 	switch last := len(ld.overLimit) - 1; {

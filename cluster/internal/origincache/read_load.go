@@ -34,25 +34,25 @@ type loader struct {
 	engine  *Engine
 	shard   *Shard
 	table   *origin.Table
-	asked   [][]byte // keys being loaded that the current batch needs
+	asked   [][]byte // keys that the current batch must wait for
 	foreign bool     // the current batch needs a key that another node must load
 	writes  writeCounts
 
-	// Scratch space that build reuses.
+	// Scratch space that loader.build reuses.
 	batch cache.Batch
 	call  cache.Call
 	keys  [1]cache.Key
 
 	overLimit []overLimit   // in order of expiration
 	queues    *writeQueues  // nil if no origin has `write through`
-	entire    bool          // isEntire is true for at least one origin
+	entire    bool          // at least one origin is a write-through Redis server; see isEntire
 	pending   pendingWrites // only if the node has a log
 
 	following followState
 
-	firm        []*origin.Firm  // by origin
+	firm        []*origin.Firm  // by origin; hard TTLs that are not marked in the cache itself
 	maintenance []*maintenance  // by origin
-	missed      [][]byte        // keys that left the cache during an ORIGIN REMOVE; see noteMissed
+	missed      [][]byte        // keys that a running ORIGIN REMOVE still has to load; see noteMissed
 	postponed   map[string]bool // keys whose notices have been deferred; see postpone
 	staleJobs   int             // makeStale calls whose commands are in flight in the log
 }
@@ -82,8 +82,8 @@ type loadedKey struct {
 	asked time.Duration // when the originActor received it
 	size  int64         // bytes charged to the loadBudget
 
-	background *backgroundLoad // nil if the load is for a client or a refresh
-	split      int             // see triesNextSplit
+	background *backgroundLoad // nil unless maintenance.begin started the load
+	split      int             // which way of splitting the key is being tried; see triesNextSplit
 }
 
 // Missing implements cache.Origins.
@@ -195,7 +195,8 @@ func (s *Shard) loadEnded(u *update, now cache.Millis) {
 func (s *Shard) decide(u *update, now cache.Millis) {
 	_, ahead := u.load.Ahead()
 	switch k := s.space.Layout().Key(u.load.Key.Name); {
-	case s.engine.hasLog() && s.engine.server.Paused(): // the log accepts no writes during a pause
+	// The log accepts no writes during a pause, so leave the cache unchanged.
+	case s.engine.hasLog() && s.engine.server.Paused():
 	case origin.IsOutage(u.err) && ahead:
 		s.keepStale(u, now)
 	case origin.IsOutage(u.err):
@@ -238,7 +239,7 @@ func (s *Shard) keep(u *update, now cache.Millis) {
 	case value != nil:
 		markFirm(value, firm)
 		u.args = loadCommand(k.Bytes, u.deadline, value...)
-		// Commands may modify a long cached value in place while a reader still has it as a cache.Loan.
+		// Commands may modify a long cached value in place, so readers that borrow it (see cache.Loan) need a copy.
 		if len(u.found.Value) >= resp.OwnedBytes {
 			u.found.Value = slices.Clone(u.found.Value)
 		}
@@ -339,8 +340,8 @@ func (s *Shard) refresh(now cache.Millis) {
 	}
 }
 
-// keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh
-// began.
+// keepStale fills in u to extend the deadline of a value whose refresh failed because its origin is down. It does
+// nothing if the deadline has changed since the refresh began, is a hard TTL, or has reached the stale option's limit.
 func (s *Shard) keepStale(u *update, now cache.Millis) {
 	o, k := s.engine.origins[u.load.Line], s.space.Layout().Key(u.load.Key.Name)
 	before, _ := u.load.Ahead()

@@ -20,12 +20,12 @@ type maintenance struct {
 	shard  *Shard
 	origin *originActor
 
-	// aging holds the values that carry their row's deadline, because TTL and EXPIRE need it, but that must still be
-	// deleted after the origin's TTL. If the queue is full, or is missing the loads of an earlier leader or process, a
-	// scan finds the remaining values.
+	// aging holds the values whose deadline is their row's own expiration time, which the TTL and EXPIRE commands need
+	// to see. These values must still leave the cache within the origin's ttl option. If the queue is full, or is
+	// missing the loads of an earlier leader or process, a scan of the cache finds the remaining values.
 	aging   freshness.DueQueue
 	scanAt  cache.Millis // when the scan is due, or 0 if none is needed
-	hasFirm bool         // the cache has held a value that needs aging
+	hasFirm bool         // the cache may hold values that belong in the aging queue
 	found   [][]byte     // keys from the last scan that have not been deleted yet
 
 	// extended holds the stale values that are being served because their load failed. They are reloaded when the
@@ -50,18 +50,18 @@ type maintenance struct {
 	editsLost bool
 
 	loads   int          // loads in flight for extended and wanted
-	resumes cache.Millis // after such a load fails, when to try a single one again; otherwise 0
+	resumes cache.Millis // when to try a single load after countFailure has paused them; otherwise 0
 	answers int64        // the origin's count of successful loads at the last failure
 }
 
 const (
 	dueQueueBytes   = 64 << 20 // limit per queue, summed over all shard actors
-	backgroundLoads = 512      // loads in flight per origin and node; further keys wait
-	agedPerSweep    = 4096     // further keys wait for the next sweep
+	backgroundLoads = 512      // approximate limit on loads in flight per origin and node; further keys wait
+	agedPerSweep    = 4096     // keys that dropAged handles per sweep; further keys wait for the next one
 	maxFailures     = 5        // a wanted key is dropped after this many failures while other keys load
 
-	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
-	warningPause = 60_000 // milliseconds
+	retryDelay   = 500    // milliseconds before a retry, so that a health check can detect an outage first
+	warningPause = 60_000 // milliseconds between warnings that the wanted queue is full
 )
 
 func newMaintenance(s *Shard, o *originActor) *maintenance {
@@ -91,8 +91,8 @@ func (m *maintenance) run(now cache.Millis) {
 	m.reload(now)
 }
 
-// exceedsTTL reports whether the origin is a database and a firm deadline (a hard TTL) is later than its ttl option
-// allows. Other origins specify how long a value may be cached, which overrides the ttl option.
+// exceedsTTL reports whether a firm deadline (a hard TTL) is later than the origin's ttl option allows. It applies only
+// to SQL databases. Other origins specify how long a value may be cached, which overrides the ttl option.
 func (m *maintenance) exceedsTTL(deadline, now cache.Millis) bool {
 	cfg := m.origin.cfg
 	return cfg.TTL > 0 && deadline > now+cfg.TTL.Milliseconds() && cfg.Counts()
@@ -169,7 +169,8 @@ func (m *maintenance) dropAged(now cache.Millis) {
 	}
 }
 
-// isAged reports whether a key carries its row's deadline and has not been read by this leader within the origin's TTL.
+// isAged reports whether a key's deadline is its row's expiration time, and this leader has not refreshed the value
+// within the origin's TTL.
 func (m *maintenance) isAged(key []byte) bool {
 	s := m.shard
 	if m.aging.Has(key) || !s.leadsSoon(key) {
@@ -201,12 +202,14 @@ func (m *maintenance) indexable() bool {
 	return m.origin.cfg.As == "hash" || m.origin.cfg.Types() == config.AllTypes
 }
 
-// changed is called when the origin may have a new value for a key, and the cache is not getting that value.
+// changed is called when the origin may have a new value for a key, and the cache is not getting that value. It
+// invalidates any nil that clients have cached, and queues a reload if a search index needs the key.
 func (m *maintenance) changed(key []byte) {
 	s, k := m.shard, m.engine.layout.Key(key)
 	s.invalidateNil(key)
 	s.port.AdoptIndexes()
-	if m.origin.cfg.TTL == 0 || s.space.Exists(0, &k, s.engine.now()) { // without a TTL, an index expects new rows too
+	// Without the ttl option, an index is expected to cover every row, so even an uncached key is loaded.
+	if m.origin.cfg.TTL == 0 || s.space.Exists(0, &k, s.engine.now()) {
 		m.reloadIfIndexed(key)
 	}
 }
@@ -225,7 +228,8 @@ func (m *maintenance) want(key []byte) {
 	}
 }
 
-// reload begins loads for extended and wanted, unless the origin is down.
+// reload starts the loads that are due in m.extended and m.wanted. It does nothing while the origin is failing or
+// writes are paused.
 func (m *maintenance) reload(now cache.Millis) {
 	if m.origin.failingSince.Load() != 0 || m.engine.server.Paused() || now < m.resumes {
 		return
