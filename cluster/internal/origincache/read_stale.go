@@ -13,10 +13,10 @@ import (
 	"duva/cluster/internal/origincache/freshness"
 )
 
-// makeStale turns loaded values into stale copies, in the shards that this node leads, and makes their loads outdated.
-// The next client that needs such a key waits for it to be reloaded, and gets the stale copy only if the origin is
-// down. fits selects the keys by origin ID and name. ended is called once no client can see the old values. makeStale
-// returns the number of keys.
+// makeStale turns loaded values into stale copies in the shards that this node leads, and marks their loads in flight
+// as outdated. The next client that needs such a key waits for it to be reloaded, and gets the stale copy only if the
+// origin is down. The fits function selects the keys by origin ID and name. The ended callback runs once no client can
+// see the old values. makeStale returns the number of keys.
 func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, ended func()) (n int) {
 	release(s.loader.table.NoticedAll(func(name string) bool {
 		key := []byte(name)
@@ -24,7 +24,8 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 		return id >= 0 && fits(id, key)
 	}))
 	s.invalidateNils(fits)
-	// The indexes decide which keys are reloaded, and right after startup the actor may not have adopted them yet.
+	// Keys that a search index covers are reloaded in the background. Right after startup, the actor may not have
+	// applied the index definitions yet, so do that first.
 	s.port.AdoptIndexes()
 	var job *staleJob
 	if s.engine.hasLog() {
@@ -66,7 +67,8 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 	return n
 }
 
-// staleBatchKeys is the number of keys that a staleJob proposes at once. Each batch takes as long as a write.
+// staleBatchKeys is the number of keys that a staleJob proposes at once. Each batch takes one round trip through the
+// log.
 const staleBatchKeys = 1024
 
 // staleJob creates stale copies through the log, staleBatchKeys at a time.
@@ -155,8 +157,8 @@ func (s *Shard) OutdateItems(items *cache.Items) {
 	}
 }
 
-// MarksFirm reports whether the feature level allows marking firm deadlines in the cache, so that replicas, snapshots
-// and RDB files have them too. Any goroutine may call it.
+// MarksFirm reports whether the feature level allows marking firm deadlines (hard TTLs) in the cache, so that replicas,
+// snapshots and RDB files have them too. Any goroutine may call it.
 func (e *Engine) MarksFirm() bool { return e.server.Level() >= level.OriginDeadlines }
 
 // markFirm adds cache.FirmPrefix to the type in the arguments for cache.Load, if firm is true. A firm deadline, which
@@ -229,12 +231,14 @@ func (s *Shard) serveStale(u *update, now cache.Millis) {
 	}
 }
 
-// mayServeStale reports whether a stale copy that is kept until end may be served after a failed load. slow means that
-// the load timed out.
+// mayServeStale reports whether a stale copy may be served after a failed load. The argument end is the time at which
+// the copy will be deleted, and slow is true if the load timed out.
 //
-// While a database is reporting its changes, ORIGIN SYNC succeeds, which promises that clients no longer see
-// invalidated values. So a copy may then be served only if it merely expired during this outage. Otherwise any copy may
-// be served, unless the load timed out and nothing else points to an outage, as happens with a locked table.
+// While an SQL database reports its changes in time, ORIGIN SYNC succeeds, which promises that clients no longer see
+// invalidated values. A copy may then be served only if it merely expired during this outage.
+//
+// Without such reports, any copy may be served, unless the load timed out and nothing else points to an outage, as
+// happens with a locked table.
 func (a *originActor) mayServeStale(end cache.Millis, slow bool) bool {
 	since := a.failingSince.Load()
 	if a.notifies() {

@@ -106,8 +106,9 @@ func lend(u *update, waiting []origin.Waiter) {
 	}
 }
 
-// awaitEntry makes a client wait for the log entry in flight that writes a key. If last is true (see borrowsAt), it
-// waits for a new load instead, if one can start. awaitEntry returns false if no entry writes the key.
+// awaitEntry makes a client wait for the log entry in flight that writes a key, and returns false if there is no such
+// entry. If the argument last is true, the client is a reader that may borrow a result (see borrowsAt), so it waits for
+// a new load instead, if one can start.
 func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	k := ld.engine.layout.Key(key)
 	if !ld.pending.has(&k) {
@@ -137,14 +138,14 @@ func failSoon(waiting []origin.Waiter) {
 }
 
 // loadWait is a request that is waiting for an origin. Its batch may need several keys from several shard actors, and
-// each early return would cost the client another round. So the request completes only when all those keys are loaded
-// or outdated, and all its write-through changes have finished.
+// each early return would cost the client another round trip. So the request completes only when all those keys are
+// loaded or outdated, and all its write-through changes have finished.
 type loadWait struct {
 	engine *Engine
 	left   atomic.Int32 // keys and changes still awaited, possibly on several shard actors
 	done   *actor.Join
 	until  cache.Millis // when the origin's timeout expires for this client
-	last   bool         // see borrowsAt
+	last   bool         // the batch has waited at least borrowsAt times
 
 	repeats bool // the batch can do another load and store without exceeding cache.MaxWaits
 
@@ -174,14 +175,15 @@ func (h *logHook) park(r *commit.Request) bool {
 	if done == nil {
 		return false
 	}
-	if ld := e.shards[h.owners[0]].loader; ld.foreign { // in a cluster there is one owner
+	// If another node has to load a key, send the request to the leader. In a cluster, a log has only one owner.
+	if ld := e.shards[h.owners[0]].loader; ld.foreign {
 		ld.foreign = false
 		sender.SetNeedsLeader(r.Batch.First != nil)
 		r.Batch.Waits = 0 // the leader counts its own waits
 		ld.forgetAsked()
 		return false
 	}
-	sender.SetAwaited(true) // before the client owns the request again
+	sender.SetAwaited(true) // set it first, because AwaitLoads may hand the request back to the client
 	if e.AwaitLoads(r.Batch, h.owners, done) {
 		return true
 	}
@@ -202,9 +204,9 @@ func (ld *loader) forgetAsked() {
 	ld.asked = ld.asked[:0]
 }
 
-// AwaitLoads defers a request's completion until the keys that stopped its batch are ready, and reports whether there
-// are any such keys. If so, the caller must not complete the request, because done.Done is called when they are ready.
-// The caller holds the shard actors in owners, which have just run the batch.
+// AwaitLoads defers a request's completion until the loads and write-through changes that stopped its batch have
+// finished, and reports whether there are any. If so, the caller must not complete the request, because done.Done is
+// called when they finish. The caller holds the shard actors in owners, which have just run the batch.
 func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	if e.origins == nil {
 		return false
@@ -236,11 +238,12 @@ func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 	return w != nil
 }
 
-// ManyWait reports whether many clients are waiting for missing keys, so that the next ones will probably have to wait
-// too. Any goroutine may call it.
+// ManyWait reports whether many clients are waiting for origins, so that the next ones will probably have to wait too.
+// Any goroutine may call it.
 func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= fewWaits }
 
-// fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
+// fewWaits is the number of waiting clients at which ManyWait becomes true. Until then, waiting clients may
+// keep large buffers.
 const fewWaits = 64
 
 // release wakes the waiting clients.

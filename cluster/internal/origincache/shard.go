@@ -10,7 +10,7 @@ import (
 // same time, and handling them in the wrong order would leave an old value in the cache. So all decisions about a key
 // are made on the actor that owns it, where they need no lock.
 //
-// Callers of a Shard's methods must hold that actor. The methods are safe to call on a node without origins.
+// Callers of a Shard's methods must hold that actor. The exported methods are safe to call on a node without origins.
 type Shard struct {
 	loader *loader // nil if the node has no origins; read on every request
 
@@ -42,7 +42,7 @@ func (s *Shard) Init(e *Engine, o ShardOptions) {
 func (s *Shard) SetLogs(logs []*Log) { s.logs = logs }
 
 // Sweep does the periodic background work: it refreshes values before they expire, and retries the commands that a log
-// refused. The actor calls it hz times a second, unless a pause forbids writes.
+// refused. The actor calls it from its own periodic sweep, but not while a pause forbids writes.
 func (s *Shard) Sweep(now cache.Millis) {
 	if s.loader == nil {
 		return

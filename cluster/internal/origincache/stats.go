@@ -101,7 +101,7 @@ func (e *Engine) Metrics() (all []Metric) {
 // gauge and counter are the values of Metric.Counter.
 const gauge, counter = false, true
 
-// metrics lists the metrics that have one sample per origin. They correspond to the Origin section of INFO.
+// metrics lists the metrics that have one sample per origin. Most correspond to a field in the Origin section of INFO.
 var metrics = []struct {
 	name   string
 	counts bool
@@ -144,7 +144,8 @@ var metrics = []struct {
 		func(o *originActor) float64 { return float64(o.fresh.wrong.Load()) }},
 }
 
-// Facts describes the origins for the findings. now is the elapsed time of the actor system.
+// Facts describes the origins for package findings, which reports problems to the operator. The argument now is the
+// actor system's elapsed time.
 func (e *Engine) Facts(now time.Duration) (all []findings.Origin) {
 	for _, a := range e.presentOrigins() {
 		f := findings.Origin{Pattern: a.cfg.Pattern, Unstored: a.storeError(now), Refused: a.setAside.Load()}
@@ -230,8 +231,8 @@ func (s *Shard) SumBacklogs() []BacklogSum {
 	return sums
 }
 
-// PublishBacklogs stores the totals over all shard actors, for Info and Metrics to report. sums must have Len elements.
-// The caller holds the node actor.
+// PublishBacklogs stores the totals over all shard actors, for Info and Metrics to report. sums must have one element
+// per origin ID. The caller holds the node actor.
 func (e *Engine) PublishBacklogs(sums []BacklogSum) {
 	for id, o := range e.origins {
 		if sum := sums[id]; o.cfg.Behind {

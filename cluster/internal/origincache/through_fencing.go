@@ -13,11 +13,11 @@ import (
 // leadership while its writes are in flight, and they may arrive much later. To keep an old write from overwriting a
 // new one, the new leader takes these steps before it sends any writes:
 //
-//  1. It closes the previous leader's outboxes (named sequences of transactions) in the origin by setting their
-//     positions to closedPosition, so that a late transaction fails.
+//  1. It closes the previous leader's outboxes in the origin. An outbox is a named sequence of transactions, and its
+//     position is the number of its last write. Setting that to closedPosition makes a late transaction fail.
 //  2. It logs the names of its own outboxes with `backlog led ..`, so that the next leader can close them.
 //  3. It makes the origin's cached keys stale, so that clients reload them, because the log may be missing values that
-//     the origin accepted.
+//     the origin accepted. This is skipped if the origin's change notices already identify those keys.
 //
 // An origin that does not track positions cannot close an outbox, so the new leader waits for as long as a store can
 // take. A planned transfer avoids that wait; see Engine.PauseOrigins.
@@ -115,7 +115,8 @@ func (f *writerFencing) closeEnded(m *storeRequest) {
 // announce writes this leader's outboxes to the log, and then opens them.
 func (f *writerFencing) announce() {
 	l, e, number := f.log, f.log.engine, 0
-	l.eachQueue(f.origin.id, func(s *Shard, _ int, _ **writeQueue) { // earlier loads may predate the last writes
+	// Discard earlier loads, because they may have missed the previous leader's last writes.
+	l.eachQueue(f.origin.id, func(s *Shard, _ int, _ **writeQueue) {
 		release(s.loader.table.Forget(func(key string) bool { return e.inLog(l.Number, []byte(key)) }))
 		number++
 	})
@@ -136,7 +137,8 @@ func (f *writerFencing) announce() {
 func (f *writerFencing) open(own leaderOutboxes) {
 	l, e, o := f.log, f.log.engine, f.origin
 	l.eachQueue(o.id, func(s *Shard, i int, q **writeQueue) {
-		// An SQL database also sends notices for the cache's own writes, so the known suspects cover those too.
+		// During a planned handover, this node records the origin's change notices; see Shard.suspects. Only an SQL
+		// database also sends notices for the previous leader's writes, so in all other cases any key may be outdated.
 		if _, known := s.suspects(o, l.Number); !known || !o.cfg.Counts() {
 			fits := func(id int, key []byte) bool { return id == o.id && e.inLog(l.Number, key) }
 			s.makeStale(e.now(), fits, func() {})

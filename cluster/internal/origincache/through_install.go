@@ -12,7 +12,7 @@ import (
 // which proves that this node was the leader throughout.
 
 // maxMessageBytes limits the total size of the pub/sub messages of the changes that share an entry. Further changes
-// wait for the next entry.
+// wait for the next entry. A single change may exceed the limit.
 const maxMessageBytes = 1 << 20
 
 // messageBytes returns the length of a change's messages in an entry.
@@ -23,8 +23,8 @@ func (c *change) messageBytes() (n int) {
 	return n
 }
 
-// call returns the call that publishes a message. In a cluster, publishing counts as a write, so the log must judge the
-// call. Otherwise it is accepted up front.
+// call returns the cache.Call that publishes the message. If the command is flagged as a write, as it is in a cluster,
+// the log decides whether to accept it. Otherwise the call is marked as accepted in advance.
 func (m message) call(now cache.Millis) cache.Call {
 	c := cache.Call{Cmd: m.cmd, Args: m.args, Now: now}
 	if m.cmd.Flags&cache.Write == 0 {
@@ -85,7 +85,8 @@ func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
 	})
 }
 
-// answerMessages saves the replies to a batch's messages. others is the number of calls that precede the messages.
+// answerMessages saves the replies to a batch's messages. The argument others is the number of calls that precede the
+// messages in the batch.
 func answerMessages(messages []message, b *Batch, others int) {
 	if len(messages) == 0 {
 		return
@@ -101,9 +102,9 @@ func answerMessages(messages []message, b *Batch, others int) {
 	}
 }
 
-// forgetMessages removes the messages from changes, so that a retry does not publish them twice. The entry from the
-// first attempt is already in the leader's log, and the leader will either apply it or lose leadership and abandon the
-// changes.
+// forgetMessages removes the pub/sub messages from changes whose log entry has an unknown outcome, so that the retry
+// does not publish them twice. They are not lost: the leader either applies the first entry eventually, or loses
+// leadership and abandons the changes.
 func (ld *loader) forgetMessages(changes []*origin.Change) {
 	for _, all := range changes {
 		c := ld.queues.changes[all]
@@ -140,9 +141,8 @@ func (ld *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all []
 	return all
 }
 
-// installEnded completes the changes that a write queue was installing or, if they were not applied, retries after a
-// delay. Later changes wait until then: loader.dispatch stops sending them to the origin, and the Outbox limits their
-// number.
+// installEnded completes the changes that a write queue was installing. If the log did not apply them, it submits them
+// again after a delay. Later changes queue up behind them until writeQueue.Full reports true.
 func (s *Shard) installEnded(q *writeQueue, ran bool) {
 	changes := q.installing
 	if q.abandoned {

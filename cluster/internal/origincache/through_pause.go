@@ -21,13 +21,13 @@ const pauseCheck = 2 * time.Millisecond
 // queuePause is a write queue's state during leadership transfers.
 type queuePause struct {
 	pauses  int  // PauseOrigins calls that have not been resumed yet
-	retired bool // the log may say that there are no outboxes
+	retired bool // the log's latest record may say that this leader has no outboxes
 	logging bool // an entry that retires or restores the outboxes is in flight
 }
 
-// PauseOrigins prepares to transfer a shard's leadership. It calls ready once a transfer would leave no write-through
-// with an unknown outcome, unless resume is called first. The caller must always call resume once. Any goroutine may
-// call PauseOrigins and resume.
+// PauseOrigins prepares to transfer a shard's leadership. It calls ready once the write-through stores in flight have
+// finished, unless resume is called first. It does not wait for stores that have timed out. The caller must always call
+// resume once. Any goroutine may call PauseOrigins and resume.
 func (e *Engine) PauseOrigins(shard int, ready func()) (resume func()) {
 	p := &originPause{engine: e, log: e.server.Log(shard), ready: ready}
 	if p.log == nil {

@@ -19,7 +19,8 @@ import (
 //	shard actor  stores the values in the cache, and     <--storeRequest--  originActor
 //	             completes the requests that wait for them
 //
-// Until then, clients read the old value. The next write to the key builds on the draft's value and does not wait.
+// Until then, clients read the old value. The next write to the key builds on the draft's value and usually does not
+// wait.
 //
 // If the node has a log, the new values are written to it as commands, like loaded values, and the client gets its
 // reply when they are applied. See loader.install and writerFencing.
@@ -36,18 +37,19 @@ type writeQueues struct {
 }
 
 // writeQueue sends one shard actor's changes in one log to one origin. Two stores in flight could be reordered, so it
-// sends one at a time, and the next store takes all changes that arrived in the meantime. The origin knows the queue as
-// a named outbox. A leader creates new queues for each term, so that the next leader can close them.
+// sends one at a time, and the next store takes the changes that arrived in the meantime, up to a size limit. The
+// origin knows the queue as a named outbox. A leader creates new queues for each term, so that the next leader can
+// close them.
 type writeQueue struct {
 	*origin.Outbox
 	originID int
 	log      int    // the log's number
-	name     string // the outbox's name in the origin; empty until writerFencing opens the queue
+	name     string // the outbox's name in the origin; with a log, empty until writerFencing opens the queue
 
 	abandoned bool // replaced by a new queue, usually after a leadership change
 	attempts  idempotency.History
 
-	announced leaderOutboxes // the outboxes that this leader announced; valid if name is set
+	announced leaderOutboxes // the outboxes that this leader announced; set by writerFencing.open
 	queuePause
 
 	// accepted holds the changes that the origin has accepted but that have not been submitted to the log yet.

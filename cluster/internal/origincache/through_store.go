@@ -12,8 +12,9 @@ import (
 	"duva/resp"
 )
 
-// dispatch sends a write queue's next changes to the origin as one transaction, called a store. It does nothing while a
-// store is in flight, or while the log still has to accept earlier changes.
+// dispatch sends a write queue's next changes to the origin as one transaction, called a store. It does nothing if the
+// queue is not open yet, is paused, or has a store in flight. Nor does it send while accepted changes are waiting
+// behind a batch that is in flight in the log.
 func (ld *loader) dispatch(q *writeQueue) {
 	if q.name == "" || len(q.accepted) > 0 && q.installing != nil {
 		return
@@ -51,7 +52,9 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 		m.err = q.attempts.Judge(m.err, s.engine.sys.Elapsed())
 		ended = q.End(m.refused, m.err)
 	}
-	repeats := q.Waits() // read this now, because the calls below may start the next store and make it true
+	// Find out now whether the store must be retried. The calls below may start the next store, which also makes Waits
+	// true.
+	repeats := q.Waits()
 	if m.err == nil {
 		ld.takeRows(q, ended, m.writes)
 	}
@@ -108,8 +111,8 @@ func downError(cfg *config.Origin, err error) string {
 	return "ORIGIN " + cfg.Pattern + " is down: " + err.Error()
 }
 
-// end completes a change, and appends the clients that may continue to waiting. Without a log, it also caches the
-// change's values if the origin accepted them.
+// end completes a change, and adds the clients that may now continue to the waiting list. Without a log, it also caches
+// the change's values if the origin accepted them.
 func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
 	c := qs.changes[all]
 	delete(qs.changes, all)
@@ -134,7 +137,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 		last, readers := qs.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
 		if k := qs.engine.layout.Key([]byte(key)); last {
 			qs.draft.Drop(&k)
-		} else if all.Result != origin.Accepted { // earlier accepted values may still be waiting for the log
+		} else if all.Result != origin.Accepted { // roll back to the key's latest pending value
 			qs.restoreKey(&k, qs.of(c.originID, &k), qs.engine.now())
 		}
 		waiting = append(waiting, readers...)
@@ -153,7 +156,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 	return c.answer(cache.Sent{Ended: !again, Again: again, Fault: errMsg}, waiting)
 }
 
-// answer sets the result of the change's calls, and appends its client to waiting.
+// answer sets the result of the change's calls, and adds its client to the waiting list.
 func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter {
 	for _, s := range c.sent {
 		end.Reply, end.Count = s.Reply, s.Count
@@ -243,8 +246,9 @@ func (c *change) afterConflict(now cache.Millis) origin.Result {
 	return origin.Refusal
 }
 
-// delayReply keeps a change's client waiting until dropped is called or the client times out. Otherwise the client's
-// next WATCH could find the outdated copy, whose deletion would abort that transaction too.
+// delayReply keeps a change's client waiting until the outdated copy of a key has been deleted, or the client times
+// out. Otherwise the client's next WATCH could find that copy, whose deletion would abort the next transaction too. The
+// caller reports the deletion by calling the returned function.
 func (s *Shard) delayReply(c *origin.Change) (dropped func()) {
 	w := s.loader.queues.changes[c].waiter
 	if w == nil || c.Late || !s.engine.hasLog() {

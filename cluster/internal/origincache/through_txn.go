@@ -31,7 +31,8 @@ func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *wri
 	t.each(func(c *cache.Call) {
 		if len(c.Keys) == 0 || !whole &&
 			(c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Has(cache.MayRetime) && !ld.retimes(c)) && !ld.anyEntire(c) {
-			// Blocking commands use types that only a Redis origin supports, and GETEX changes only the copy's TTL.
+			// Outside a transaction, two kinds of calls write through only to a Redis origin: blocking commands, whose
+			// types no other origin supports, and a GETEX that changes only the cached copy's TTL.
 			return
 		}
 		for i := range c.Keys {
@@ -60,8 +61,8 @@ func (ld *loader) Entire(k *cache.Key) bool {
 	return id >= 0 && isEntire(ld.engine.origins[id].cfg)
 }
 
-// Entire reports whether a key in database 0 belongs to a Redis origin with `write through`. That server must accept
-// even a blocked client's pop. The caller holds the key's shard actor.
+// Entire reports whether a key in database 0 belongs to a Redis origin with `write through`. If so, even a pop on
+// behalf of a blocked client must reach that server first. The caller holds the key's shard actor.
 func (e *Engine) Entire(k *cache.Key) bool { return e.origins != nil && e.loaderOf(k).Entire(k) }
 
 // Lasting implements cache.FieldGuard.
@@ -99,7 +100,7 @@ type writeTxn struct {
 	places   map[string]int // each key's index in keys
 
 	retimes  bool                  // some call sets or removes a row's deadline
-	ofCopies map[cache.Millis]bool // the initial deadlines that belong to cached copies rather than rows
+	ofCopies map[cache.Millis]bool // true for each initial deadline that is a cached copy's, not a row's
 }
 
 // txnKey is one of a writeTxn's keys, along with the effects that the calls have on it.
@@ -114,9 +115,9 @@ type txnKey struct {
 	emptied  bool     // the last call that changed the key deleted fields
 	fields   [][]byte // the hash fields that the calls set or deleted
 
-	needed      bool             // the key must be loaded even though no call reads it
+	needed      bool             // the key must be loaded even if no call reads it
 	overwritten bool             // a call replaces the value without reading it
-	expects     *origin.Expected // nil if the new value does not depend on the old one
+	expects     *origin.Expected // the old value that the database must still have, or nil; see depend
 	retimed     bool             // a call set or removed the row's deadline
 	lapsed      cache.DraftValue // the previous value, if the last change set a deadline in the past
 }
@@ -131,8 +132,8 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 }
 
 // collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a shard split could
-// otherwise separate them. A call that treats each key independently is exempt, because the session would just divide
-// it among the shards again.
+// otherwise separate them. A call that treats each key independently is exempt, because after a split the session can
+// divide it among the shards.
 func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (errMsg string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
@@ -294,7 +295,9 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, errMsg string) {
 			*owner.writes.of(k.Hash)++
 		}
 		owner.table.Sent(k.Bytes)
-		if owner != ld || k.created && cfg.Table != "" && cfg.As == "hash" { // a new row gets defaults: see takeRows
+		// Block further changes to the key until this one ends, if another actor owns the key or if the database will
+		// add column defaults to its new row (see takeRows).
+		if owner != ld || k.created && cfg.Table != "" && cfg.As == "hash" {
 			owner.table.Close(k.Bytes)
 		}
 	}

@@ -97,8 +97,8 @@ func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
 	return b, slices.DeleteFunc(fieldsOf(c), u.HasField)
 }
 
-// mayAwait reports whether a request may wait for a backlog. It may while the origin works, for up to the origin's
-// timeout.
+// mayAwait reports whether a request may wait for a backlog to reach the origin. It may wait for up to the origin's
+// timeout, but not if the last store failed or if its command may block.
 func (a *originActor) mayAwait(b *backlog, r *commit.Request) bool {
 	since := b.Oldest()
 	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
@@ -142,9 +142,9 @@ func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (errMsg string) {
 	return errMsg
 }
 
-// refusesInTxn returns an error if the transaction that starts with first creates a row, and c needs one of that row's
-// presets. exists says whether the row exists before the transaction. HSETNX needs no preset, because the row is
-// inserted with its value.
+// refusesInTxn returns an error if call c needs a preset of a row that its own transaction creates. The argument first
+// is the transaction's first call, and exists is true if the row exists before it. HSETNX needs no preset, because the
+// row is inserted with its value.
 func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (errMsg string) {
 	onlyInserts := c.Cmd.KeyAccess == "RW insert"
 	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {

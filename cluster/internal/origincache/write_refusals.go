@@ -14,7 +14,7 @@ import (
 // its value. The leader does this if it can tell from the arguments. Otherwise, as with RENAME, each replica decides
 // when it applies the entry, whose preamble includes each origin's cache.OriginForm.
 
-// form returns the kinds of values that the origin can store.
+// form returns the kinds of values that the origin can store, or 0 if writes to its keys are not restricted.
 func (a *originActor) form() (form cache.OriginForm) {
 	table, known := a.port.(origin.Tabular)
 	switch rows := known && table.StoresRows(); {
@@ -40,7 +40,8 @@ func storesDeadlines(cfg *config.Origin) bool {
 	return cfg != nil && cfg.Writes() && cfg.Expires != "" && cfg.Expires != "no"
 }
 
-// recordsDeadlines reports whether replicas treat every PEXPIREAT on the origin's keys as a client write.
+// recordsDeadlines reports whether an origin has `write behind` and stores deadlines. If so, replicas treat every
+// PEXPIREAT on its keys as a client write that must reach the origin.
 func recordsDeadlines(cfg *config.Origin) bool { return storesDeadlines(cfg) && cfg.Behind }
 
 // keepsTTL reports whether a call replaces values and keeps their deadlines.
@@ -96,7 +97,8 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 			return "ORIGIN refused: the key has an unsent write of the earlier line " + b.pattern + ", which would " +
 				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
 		}
-		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // checked elsewhere
+		// Write-through calls, module commands and the commands in a script have their own checks.
+		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil {
 			continue
 		}
 		errMsg := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
@@ -200,7 +202,8 @@ func pastDeadlineError(cfg *config.Origin) string {
 // dropRefusal returns the error for a transaction that drops a cached copy and then needs it for a write to an origin,
 // or "". Keys cannot be loaded in the middle of a transaction.
 func (e *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
-	flushed, dropped := false, map[uint64]bool{} // by key hash; false if the key was replaced afterwards
+	// dropped is indexed by key hash. An entry is false if the key was replaced or deleted after it was dropped.
+	flushed, dropped := false, map[uint64]bool{}
 	for c := first; c != nil; c = c.Next {
 		if flushesCopies(c) && e.hasLog() { // without a log, the flush runs after the writes
 			flushed = true

@@ -33,7 +33,8 @@ func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origi
 			owner := e.loaderOf(&v.key)
 			switch row, differs := rows[string(v.key.Bytes)]; {
 			case !differs || all.Result != origin.Accepted:
-			case row == nil || q.Has(v.key.Bytes): // later changes already build on the written value
+			// If the row is unknown, or later changes already build on the written value, don't cache the key.
+			case row == nil || q.Has(v.key.Bytes):
 				owner.table.Noticed(v.key.Bytes)
 			default:
 				owner.table.Close(v.key.Bytes)
@@ -68,23 +69,26 @@ func asWritten(w *origin.Write) bool {
 }
 
 // returnedRows holds the rows returned for write-behind keys until they are written to the log, which happens once all
-// of a key's writes have reached the origin. It therefore never has more keys than the backlog. A nil row is unknown.
+// of a key's writes have reached the origin. The backlog therefore bounds its size. A nil row means that the row's
+// contents are unknown.
 type returnedRows map[string]*origin.Found
 
-// ask marks the writes whose rows are in r, so that the origin returns those rows again. The writes make the earlier
-// rows outdated.
+// ask makes the origin return the row again for each write whose key is in r, because the write makes the recorded row
+// outdated.
 func (r returnedRows) ask(writes []origin.Write) {
 	for i := range writes {
 		_, writes[i].Differs = r[string(writes[i].Name)]
 	}
 }
 
-// takeRows records the rows returned by a store, after which the origin has all writes up to number to.
+// takeRows records the rows that a store returned. The argument to is the number of the last write that the origin now
+// has.
 func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	if b.rows == nil {
 		b.rows = returnedRows{}
 	}
-	if m.err != nil || len(m.writes) == 0 { // another store succeeded, but its response was lost
+	// An earlier store succeeded but its response was lost, so the rows that it would have returned are unknown.
+	if m.err != nil || len(m.writes) == 0 {
 		for _, u := range b.Unsent(max(b.arrived, b.Stored)+1, max(b.arrived, b.Stored, to)) {
 			if _, known := b.rows[string(u.Name)]; known || b.to.cfg.Table != "" && (u.Fields != nil || u.Partial) {
 				b.rows[string(u.Name)] = nil
@@ -148,8 +152,8 @@ func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	return keys, args
 }
 
-// storeRows caches the rows in args, which rowsOf encoded. last holds the writes that have reached the origin and are
-// the newest for their keys. storeRows returns false if args are malformed.
+// storeRows caches the rows in args, which rowsOf encoded. The argument last holds the writes that have reached the
+// origin and are the newest for their keys. storeRows returns false if args are malformed.
 func storeRows(space *cache.Space, last []*origin.Owed, args [][]byte, now cache.Millis) (ok bool) {
 	for len(args) >= 3 {
 		number, _ := cache.ParseInt(args[0])
