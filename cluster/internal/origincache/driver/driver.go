@@ -181,8 +181,8 @@ func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, do
 	}
 }
 
-// DivertStores sends the origin's stores to the function to instead of the pool, each on its own goroutine. Passing nil
-// undoes this.
+// DivertStores makes the given function handle the origin's stores instead of the pool, each on its own goroutine.
+// Passing nil undoes this.
 func (o *Origin) DivertStores(to func(*Store)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

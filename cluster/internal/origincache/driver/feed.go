@@ -92,11 +92,12 @@ func (f *Feed) Follower(o *Origin) origin.Follower {
 
 // run follows the database, reconnecting after each failure, until the feed stops.
 func (f *Feed) run() {
-	var server string // reached by the previous connection
+	var server string // the server that the previous connection reached
 	for f.running.Err() == nil {
 		c, err := f.dial()
 		if err == nil {
-			// Replace the pooled connections now, even if the new server can't be followed.
+			// If the address now leads to another server, replace the pooled connections right away, even if that
+			// server can't be followed.
 			if server != "" && server != serverOf(c) {
 				f.replaceConnections()
 			}
@@ -148,7 +149,7 @@ func (o *Origin) await(exact bool, done func(error)) {
 	}
 }
 
-// DivertBarriers sends all future barriers to the function to. It is for a Conn that does not call Relay.
+// DivertBarriers makes the given function handle all future barriers. It is for a Conn that does not call Relay.
 func (f *Feed) DivertBarriers(to func(done func(error))) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// An idle connection is pinged after PingPeriod, and counts as dead if it stays silent for another one.
+	// A connection that waits for change notices is pinged after PingPeriod of silence, and counts as dead if it stays
+	// silent for another PingPeriod.
 	PingPeriod     = 2 * time.Second
 	reconnectDelay = time.Second // pause before a feed reconnects
 )
@@ -48,8 +49,9 @@ func ReadNotices(setDeadline func(time.Time) error, read, ping func() error) err
 	}
 }
 
-// ReadStream waits for input, passes it to use, and discards the bytes that use consumed. more reports whether further
-// input may be ready. It is always true with TLS, where a read returns only one record at a time.
+// ReadStream waits for input, passes it to the use callback, and discards the bytes that the callback consumed. The
+// result more is true if further input may be ready. It is always true with TLS, where a read returns only one record
+// at a time.
 func ReadStream(c *outbound.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
 	c.In = slices.Grow(c.In, max(outbound.IdleBytes/2, len(c.In)/2))
 	if err := c.Fill(); err != nil {

@@ -22,8 +22,9 @@ const (
 // that is waiting for a lock doesn't notice, so a pool that kept replacing such connections would use up the server's
 // connection limit.
 //
-// goodbye is the message that ends an idle session. abort cancels the session's statement through another connection.
-// It returns false if there is no point in waiting, because the session has ended or the server is unreachable.
+// The goodbye message ends an idle session. The abort callback cancels the session's statement through another
+// connection, and returns false if there is no point in waiting, because the session has ended or the server is
+// unreachable.
 func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive bool)) error {
 	ctx, cancel := context.WithTimeout(c.Running, hangUpTimeout)
 	defer cancel()
@@ -44,12 +45,14 @@ func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive
 			return ctx.Err() == nil
 		}
 	}
-	alive := c.Abandoned.Load() // the server could read goodbye as the rest of a half-sent request
+	// Don't send the goodbye message on an abandoned connection. The server could read it as the rest of a half-sent
+	// request.
+	alive := c.Abandoned.Load()
 	if !alive {
 		alive = c.Send(goodbye, deadline) == nil && outlastsPeriod()
 	}
 	for alive && abort(ctx) {
-		closeWrite(c.Conn) // only after abort, because a pooler then forgets the session
+		closeWrite(c.Conn) // this makes a connection pooler forget the session, so abort must come first
 		alive = outlastsPeriod()
 	}
 	return c.Close()
@@ -58,7 +61,7 @@ func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive
 // closeWrite tells the other end that no more requests follow.
 func closeWrite(c net.Conn) {
 	if half, ok := c.(interface{ CloseWrite() error }); ok {
-		_ = half.CloseWrite() // the reader notices a failure
+		_ = half.CloseWrite() // the reading goroutine in HangUp notices a broken connection
 	}
 	if secure, ok := c.(*tls.Conn); ok {
 		closeWrite(secure.NetConn())

@@ -27,7 +27,8 @@ func (o *Origin) List(glob string, after []byte, done func(keys [][]byte, next [
 	})
 }
 
-// addListing queues a listing task. If the origin refuses it, done gets refused and the connection stays open.
+// addListing queues a listing task. If the origin refuses the task, done receives the reason as its first argument, and
+// the connection stays open.
 func (o *Origin) addListing(list func(Conn, time.Time) error, done func(refused, err error)) {
 	var refused error
 	task := func(c Conn, deadline time.Time) error {

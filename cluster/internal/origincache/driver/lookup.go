@@ -21,8 +21,9 @@ const (
 	maxLookupBytes = 8 << 10 // a single row may exceed this
 )
 
-// lookUp runs d's query for the changed rows, and returns the wildcard values of each affected key. all means that any
-// key may be affected. It starts with one row per Source.Lookup and doubles that, to detect a slow query early.
+// lookUp runs d's query for the changed rows, and returns the wildcard values of each affected key. The result all is
+// true if any key may be affected. To detect a slow query early, lookUp passes one row to the first Source.Lookup and
+// then doubles the number, up to maxLookupRows.
 func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
 	defer r.origin.lookups.Add(1)
 	deadline := time.Now().Add(LookupTimeout)

@@ -9,8 +9,8 @@ import (
 	"duva/config"
 )
 
-// recursiveLinks is how many extra links Sync follows for a recursive query before it invalidates all of the origin's
-// keys.
+// recursiveLinks is how many extra joins (links; see chain) Sync follows for a recursive query before it invalidates
+// all of the origin's keys.
 const recursiveLinks = 32
 
 // chain estimates the longest path of joins (links) from a changed row to a key. It bounds the number of barriers

@@ -63,7 +63,8 @@ func (x *exchange) take(ids []lookups.ID, wait bool) (found []*lookups.Result, m
 }
 
 // beginSharing drops the results from earlier connections, because a server restored from a backup may reuse log
-// positions. When following by triggers, it also sends a barrier, whose token seeds changes.Stamps.
+// positions. If the origin has a get query and is followed by triggers, beginSharing also starts a barrier (see Feed),
+// whose token seeds changes.Stamps.
 func (o *Origin) beginSharing() {
 	x := o.exchange
 	if x == nil {

@@ -18,7 +18,7 @@ const (
 	maxBatchKeys  = 256
 	maxBatchBytes = 32 << 10
 
-	maxAge    = 10 * time.Minute // connections are then replaced, to pick up new columns and addresses
+	maxAge    = 10 * time.Minute // older connections are replaced, to pick up new columns and addresses
 	dialPause = time.Second      // pause after the server refuses an additional connection
 )
 
@@ -27,8 +27,8 @@ const (
 // Loads wait in a queue, which is bounded by the actor that calls Origin.Load. Each worker goroutine has a connection,
 // takes a batch of one origin's loads, sends it in one pipeline, and repeats until the queue is empty.
 //
-// A worker closes its connection before it opens another, and Conn.Close waits for the server. So the server never has
-// more sessions than the pool has workers and idle connections.
+// A worker closes its connection before it opens another, and Conn.Close waits for the server. So replaced connections
+// don't pile up as sessions on the server; see HangUp.
 type pool struct {
 	dial    Dialer
 	running context.Context
@@ -256,7 +256,7 @@ func (p *pool) giveUp() ([]*Load, []*Store) {
 }
 
 // take returns the next store, or the next batch of one origin's loads. If the queue is empty, it makes c idle, and the
-// worker must exit. outdated means that c stopped being current after the worker called usable.
+// worker must exit. The result outdated is true if c stopped being current after the worker called usable.
 func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -286,9 +286,9 @@ func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	}), nil, false
 }
 
-// resize adapts the pipeline size to how long the last pipeline took. It doubles the size below a tenth of the timeout,
-// and halves it up to half the timeout. Beyond that, it drops to a single key, so that a slow query delays no other
-// keys.
+// resize adapts the pipeline size to how long the last pipeline took. If it took less than a tenth of the timeout, the
+// size doubles. If it took longer, but less than half the timeout, the size is halved. Otherwise the size drops to a
+// single key, so that a slow query delays no other keys.
 func (o *Origin) resize(taken time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -331,7 +331,7 @@ func (p *pool) requeue(c Conn, loads []*Load, store *Store, err error) ([]*Load,
 	p.waiting = slices.Insert(p.waiting, 0, loads[late:]...)
 	p.stores = slices.Insert(p.stores, 0, stores...)
 	p.armTimer()
-	if late > 0 && len(p.waiting) > 0 { // this worker will be busy waiting for its session to end
+	if late > 0 && len(p.waiting) > 0 { // start another worker while this one waits for its session to end
 		p.start(time.Now())
 	}
 	return loads[:late], nil

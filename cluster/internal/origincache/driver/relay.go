@@ -19,7 +19,7 @@ const (
 	// gatherTime is the pause between batches while no barrier token (see Source.Mark) is in flight. Batching commits
 	// saves work, in the database too.
 	gatherTime     = 5 * time.Millisecond
-	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
+	busyGatherTime = 25 * time.Millisecond // replaces gatherTime while relay.busy is set
 
 	// Polling for a commit to become visible backs off exponentially between these limits.
 	minPoll = 100 * time.Microsecond
@@ -37,7 +37,7 @@ type relay struct {
 	guarded   bool          // Source.Guard has run, so all origins are due for inspection
 	poll      time.Duration // delay before the next Source.Visible; 0 if no commit is waiting
 
-	busy    atomic.Bool   // see changes.CommitRate
+	busy    atomic.Bool   // the database commits at a high rate; see changes.CommitRate
 	hurried atomic.Bool   // a barrier token is in flight
 	hurry   chan struct{} // interrupts the reader's pause
 
@@ -133,7 +133,9 @@ func (r *relay) step() error {
 	r.hurried.Store(r.barriers.AwaitsToken())
 	var unfollowed, owing changes.OriginSet
 	for _, rep := range r.reporters {
-		if err := r.guard(); err != nil { // reporting to all origins may outlast the database's timeout
+		// Reporting to all origins may take a while, and the database may drop the stream if Source.Guard stops
+		// running.
+		if err := r.guard(); err != nil {
 			return err
 		}
 		index, follower := rep.origin.Index, r.feed.Follower(rep.origin)

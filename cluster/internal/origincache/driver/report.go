@@ -70,7 +70,8 @@ func (r *reporter) wantAll(why freshness.Reason) {
 	}
 }
 
-// inspect refreshes r.status and tells the follower of any change. covered means that it has invalidated all keys.
+// inspect refreshes r.status and tells the follower of any change. The result covered is true if it has invalidated all
+// keys.
 func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	before := r.status
 	if r.status, err = r.source.Inspect(r.origin); err != nil {
@@ -90,7 +91,8 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	return false, nil
 }
 
-// reportAll resets the fence and runs call, a follower method that invalidates all keys.
+// reportAll calls a follower method that invalidates all keys. It first resets the fence, the log position that a
+// standby must have replayed before it may load a key.
 func (r *reporter) reportAll(call func(done func())) error {
 	position, err := r.source.Horizon(r.origin)
 	if err != nil {
@@ -121,7 +123,8 @@ func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 	return nil
 }
 
-// keys returns the origin's keys that the changes invalidate. all means that any other key may be affected too.
+// keys returns the origin's keys that the changes invalidate. The result all is true if any other key may be affected
+// too.
 func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
 	depends := r.origin.Depends()
 	lookups := make([][]changes.Change, len(depends)) // the rows for the query of each dependency
@@ -159,5 +162,5 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 	return r.appendRegular(keys, stars)
 }
 
-// InvalidateAll makes the next report invalidate all of the origin's keys.
+// InvalidateAll asks the relay to invalidate all of the origin's keys, as soon as changes.Throttle allows.
 func (o *Origin) InvalidateAll(why freshness.Reason) { o.outdated.Store(&why) }

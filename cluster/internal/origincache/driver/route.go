@@ -12,8 +12,8 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// A barrier (see Feed) only succeeds after a recent probe of the server's address. These are the probe's maximum ages,
-// from its start to the barrier's, for Sync and CatchUp.
+// A barrier (see Feed) succeeds only after a recent probe of the server's address. The probe may have begun at most
+// this long before the barrier, for Sync and CatchUp respectively.
 const (
 	syncWindow    = 2 * minProbePause
 	catchUpWindow = 2 * maxProbePause
@@ -39,15 +39,15 @@ func serverOf(c Conn) string {
 type Primary struct {
 	Server string // see Located
 
-	// HasStandby reports whether the connection leads to one of the server's standbys, and whether the origin's loads
-	// wait there until reported changes have been replayed. It may be nil.
+	// HasStandby reports whether the connection leads to one of the server's standbys, on which the origin's loads wait
+	// until reported changes have been replayed. It may be nil.
 	HasStandby func(*Origin, Conn) bool
 
 	// TooManyConns reports whether a Dialer's error means that the server has reached its connection limit.
 	TooManyConns func(error) bool
 
-	// Demoted is set by Source.Mark if the server refuses writes. Another server may have just taken over, so each Sync
-	// then waits for a fresh probe.
+	// Demoted is set by Source.Mark if the server has been made read-only. Another server may have just taken over, so
+	// each Sync then waits for a fresh probe.
 	Demoted atomic.Bool
 }
 
