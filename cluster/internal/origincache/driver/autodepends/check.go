@@ -54,8 +54,8 @@ func (x Explicit) startsRoute(r *route) bool {
 	return true
 }
 
-// followsJoins reports whether the lookup joins only columns that the origin's query joins, and returns the columns
-// that equal the key's wildcards.
+// followsJoins reports whether the dependency's lookup query agrees with the origin's query. The lookup must join only
+// columns that the origin's query joins, and must select the columns that equal the key's wildcards.
 func (x Explicit) followsJoins(joins classes) bool {
 	if x.Lookup.Node == nil {
 		return true

@@ -52,7 +52,7 @@ type Column struct {
 	Logged     bool   // the table's change events include the column
 	Searchable bool   // a lookup can read the column in every row
 	Cast       string // cast that converts a logged value to its spelling in keys, if one is needed
-	Size       string // cast, such as "::bigint", to apply when a lookup compares with a column of another Size
+	Size       string // cast to its integer type, such as "::bigint", for comparisons with another width
 }
 
 // equality says that two terms are equal. If they are the same, it only says that the term is not NULL.
@@ -88,10 +88,10 @@ func OfTable(name string, columns []Column) Query {
 // Opaque returns a query that reads nodes, but guarantees nothing about its rows.
 func Opaque(nodes ...*Node) Query { return Query{Node: &Node{Optional: nodes}} }
 
-// Join returns an inner join, whose condition is held by on.
+// Join returns an inner join. The last argument holds the join condition.
 func Join(left, right, on *Node) *Node { return &Node{Required: []*Node{left, right, on}} }
 
-// LeftJoin returns a left outer join, whose condition is held by on.
+// LeftJoin returns a left outer join. The last argument holds the join condition.
 func LeftJoin(left, right, on *Node) *Node {
 	return &Node{Required: []*Node{left}, Optional: []*Node{{Required: []*Node{right, on}, nullable: true}}}
 }
@@ -141,8 +141,9 @@ func (n *Node) contains(test func(*Scan) bool) bool {
 		slices.ContainsFunc(n.children(), func(child *Node) bool { return child.contains(test) })
 }
 
-// addGuarantees appends to known the equalities that hold for every row of the node. If they reject an outer join's
-// NULLs, it counts as an inner join, and its condition may in turn do the same for another join.
+// addGuarantees adds the equalities that hold for every row of the node to the known ones. An outer join counts as an
+// inner join if the equalities rule out its NULL-padded rows. Its condition then holds too, and may rule out those of
+// another outer join, so addGuarantees repeats until it finds nothing new.
 func (n *Node) addGuarantees(known []equality) []equality {
 	for before := -1; before < len(known); {
 		before = len(known)
@@ -151,7 +152,7 @@ func (n *Node) addGuarantees(known []equality) []equality {
 	return known
 }
 
-// addEqualities is one pass of addGuarantees. present holds the scans that are known to have a row.
+// addEqualities is one pass of addGuarantees. The present set holds the scans that are known to have a row.
 func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equality {
 	known = sliceutil.AppendNew(known, n.equalities...)
 	for _, child := range n.Required {
@@ -165,7 +166,8 @@ func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equalit
 	return known
 }
 
-// presentScans returns the scans that must have a row, because known implies that one of their columns is not NULL.
+// presentScans returns the scans that must have a row, because the known equalities imply that one of their columns is
+// not NULL.
 func presentScans(known []equality) map[*Scan]bool {
 	all, present := classesOf(known), map[*Scan]bool{}
 	for _, e := range known {

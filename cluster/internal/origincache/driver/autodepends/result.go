@@ -19,7 +19,7 @@ func IsAuto(d config.Dependency) bool { return d.Table == Auto && d.Columns == n
 type Analysis struct {
 	Query                 // Opaque if TranslateErr is set
 	TranslateErr error    // why the query could not be translated
-	Tables       []string // every table it reads; see Query.Dependencies
+	Tables       []string // every table that the query reads; see Query.Dependencies
 	Unfollowed   []string // other possible sources of data, such as "the function f()"
 }
 

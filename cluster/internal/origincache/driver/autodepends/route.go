@@ -18,14 +18,14 @@ type route struct {
 // link is the first step of a route.
 type link struct {
 	columns  []Column // the scan's columns; nil if there is no route, so every row affects all keys
-	parent   *route   // nil if columns equal the parameters
-	partners []Column // the parent's columns that equal columns
+	parent   *route   // nil if there is no route, or if the columns equal the parameters
+	partners []Column // for each of the columns, the parent's column that it is joined to
 	weight   int      // higher if a row probably joins fewer parent rows
 }
 
-// Dependencies returns the query's dependencies. stars is the number of wildcards in the key pattern. tables lists the
-// tables that the query reads according to an independent source. A table listed more often than it is scanned affects
-// all keys.
+// Dependencies returns the query's dependencies, given the number of wildcards in the key pattern. The argument tables
+// lists the tables that the query reads according to an independent source. A table listed more often than it is
+// scanned affects all keys.
 func (q Query) Dependencies(stars int, tables []string) (all []config.Dependency) {
 	routes := q.routes(stars)
 	scans := map[string]int{}
@@ -86,7 +86,8 @@ func (n *Node) routes(stars int) []*route {
 	}
 }
 
-// appendScans appends an unlinked route for each table scan. around holds the equalities from outside the node.
+// appendScans appends an unlinked route for each table scan. The argument around holds the equalities from outside the
+// node.
 func (n *Node) appendScans(all []*route, around []equality) []*route {
 	known := slices.Clone(around)
 	if n.Sealed {
@@ -124,7 +125,8 @@ func (r *route) paramColumns(stars int) (columns []Column) {
 	return columns
 }
 
-// linkTo returns the link from r to parent, which must have a route. The weight is 0 if they are not joined.
+// linkTo returns the link from r to parent, which must have a route. The weight is 0 if they have no join that a lookup
+// can use.
 func (r *route) linkTo(parent *route) link {
 	// A match on only one of several parameters, such as a tenant ID, is much less selective than a join.
 	const paramWeight, joinWeight = 1, 100
@@ -170,7 +172,7 @@ func (r *route) lookup() string {
 	}
 	where := list(r.partners, " AND ", func(i int, c Column) string {
 		comparison := qualifier + c.SQL + " = " + parameter(i)
-		if size := r.columns[i].Size; size != c.Size { // otherwise the parameter takes c's type, and might not fit
+		if size := r.columns[i].Size; size != c.Size { // without a cast, the parameter takes c's type and may overflow
 			comparison += size
 		}
 		return comparison
