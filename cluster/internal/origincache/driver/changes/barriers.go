@@ -7,8 +7,8 @@ type Waiter struct {
 	Origin int
 	Done   func(error)
 
-	// Exact makes the waiter wait for a token written to the database. Otherwise it waits for the log's flushed
-	// position, which needs no write but misses asynchronous commits.
+	// Exact makes the waiter wait for a token, a unique marker that is added to the stream of changes. Otherwise it
+	// waits for the log's flushed position, which needs no write to the database but misses asynchronous commits.
 	Exact bool
 
 	token    string
