@@ -41,7 +41,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	for len(rest) > 0 && err == nil {
 		_, err = c.pipeline(requests[len(requests)-len(rest):], rest[0].Deadline, func(r mywire.Result, refusal error) {
 			switch {
-			case refusal == nil && desc.Doubts(r):
+			case refusal == nil && desc.NeedsRecheck(r):
 				doubts = append(doubts, rest[0])
 			case desc == known && mytable.Outdated(refusal):
 				again = append(again, rest[0])
@@ -129,7 +129,7 @@ func (c *conn) loadChecked(desc *describedOrigin, load *driver.Load) error {
 		}
 	}
 	s := &session{conn: c, deadline: load.Deadline}
-	if result, err := desc.Settle(s.run, load.Key.Stars); s.broken == nil {
+	if result, err := desc.Recheck(s.run, load.Key.Stars); s.broken == nil {
 		c.complete(desc, load, result, err)
 	}
 	return s.broken

@@ -104,7 +104,7 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	var doubtful []int // loads whose answers may be due to stale parameter types, as indexes into batch
 	err = c.talk(l, func() time.Time {
 		for ; n < len(l.Answers); n++ {
-			if a := l.Answers[n]; ready.doubts(batch[n], a, l.Failed) {
+			if a := l.Answers[n]; ready.mayBeStale(batch[n], a, l.Failed) {
 				doubtful = append(doubtful, n)
 			} else {
 				batch[n].Done(a.Found, a.Err)

@@ -106,7 +106,7 @@ func TestALoginWithoutTLSNeedsConsent(t *testing.T) {
 func TestAnAbsentRowIsDoubtedAfterAnErrorOrAWhile(t *testing.T) {
 	p := new(prepared)
 	doubts := func(age time.Duration, failed bool) bool {
-		return p.doubts(&driver.Load{Origin: new(driver.Origin), Deadline: p.checked.Add(age)}, pgwire.Answer{}, failed)
+		return p.mayBeStale(&driver.Load{Origin: new(driver.Origin), Deadline: p.checked.Add(age)}, pgwire.Answer{}, failed)
 	}
 	assert.False(t, doubts(0, true))
 	assert.True(t, doubts(time.Millisecond, true))

@@ -52,9 +52,9 @@ func (m *monitor) examineDepends(o *driver.Origin) {
 	}
 }
 
-// renew calls derive if o has a depends option. It returns a version string that changes with the query's functions
-// and, for "depends auto", also with its relations.
-func (m *monitor) renew(o *driver.Origin) (version string, err error) {
+// refreshDerivation calls derive if o has a depends option. It returns a version string that changes with the query's
+// functions and, for "depends auto", also with its relations.
+func (m *monitor) refreshDerivation(o *driver.Origin) (version string, err error) {
 	if o.Settings.Depends == nil {
 		return "", nil
 	}

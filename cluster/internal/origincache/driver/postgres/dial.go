@@ -30,9 +30,9 @@ type database struct {
 
 	replication bool // see pgwire.Login
 
-	mu      sync.Mutex
-	silent  map[pgurl.Host]bool // hosts that timed out on their last attempt
-	reserve catalog.Reserve
+	mu       sync.Mutex
+	timedOut map[pgurl.Host]bool // hosts that timed out on their last attempt
+	reserve  catalog.Reserve
 }
 
 // Driver is the driver.Driver for libpq connection URLs.
@@ -41,7 +41,7 @@ func Driver(running context.Context, url string) (driver.Dialer, error) {
 	if err == nil && target.Service != "" {
 		target, err = pgurl.ParseService(url, target.Service, readServices(), os.Getenv, account())
 	}
-	return (&database{target: target, running: running, silent: map[pgurl.Host]bool{}}).dial, err
+	return (&database{target: target, running: running, timedOut: map[pgurl.Host]bool{}}).dial, err
 }
 
 // endpoint is one address of a host.
@@ -89,8 +89,8 @@ func (p *database) order() []int {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	silent := func(i int) bool { return p.silent[p.target.Hosts[i]] }
-	return append(slices.DeleteFunc(slices.Clone(all), silent), slices.DeleteFunc(all, func(i int) bool { return !silent(i) })...)
+	slow := func(i int) bool { return p.timedOut[p.target.Hosts[i]] }
+	return append(slices.DeleteFunc(slices.Clone(all), slow), slices.DeleteFunc(all, func(i int) bool { return !slow(i) })...)
 }
 
 // hostErrors is the error from dial. It holds the failure of each host that was tried.
@@ -123,7 +123,7 @@ func (p *database) dialHost(i int, kind string) (c *conn, err error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.silent[p.target.Hosts[i]] = errors.Is(err, outbound.ErrNoAnswer)
+	p.timedOut[p.target.Hosts[i]] = errors.Is(err, outbound.ErrNoAnswer)
 	return c, err
 }
 

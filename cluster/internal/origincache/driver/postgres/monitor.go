@@ -116,7 +116,7 @@ func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.
 	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}
 	pathErr := m.adoptPath(o)
-	derived, deriveErr := m.renew(o)
+	derived, deriveErr := m.refreshDerivation(o)
 	namesakes, err := m.namesakes(o)
 	now.fingerprint, now.Err = m.path+derived+namesakes, cmp.Or(pathErr, deriveErr, err)
 	for _, d := range m.followed(o) {

@@ -89,7 +89,7 @@ func (m *monitor) describe(o *driver.Origin) (server catalog.Server, tables []ca
 
 // describeTables describes o's tables. It returns them even if the server rejects o's statements.
 func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err error) {
-	if _, err := m.renew(o); err != nil {
+	if _, err := m.refreshDerivation(o); err != nil {
 		return nil, err
 	}
 	for _, d := range m.followed(o) {

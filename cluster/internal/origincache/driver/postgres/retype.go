@@ -27,7 +27,7 @@ type prepared struct {
 
 // mayBeStale reports whether stale parameter types may explain a miss or a refusal. The failed argument means that the
 // server sent an error for some key in the batch.
-func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool {
+func (p *prepared) mayBeStale(load *driver.Load, a pgwire.Answer, failed bool) bool {
 	if a.Found.Exists || a.Err != nil && !errors.As(a.Err, new(origin.Refused)) {
 		return false
 	}

@@ -25,8 +25,8 @@ func (k *trackingConn) barrier(done func(error)) {
 	k.write(resp.AppendCommandString(nil, "PING", barrierText), time.Now().Add(driver.PingPeriod))
 }
 
-// passed completes the oldest barrier.
-func (k *trackingConn) passed() error {
+// completeBarrier completes the oldest barrier.
+func (k *trackingConn) completeBarrier() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.barriers) == 0 {

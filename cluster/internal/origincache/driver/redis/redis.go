@@ -113,7 +113,7 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		case err != nil:
 			return err
 		case v.Kind != resp.KindPush && string(v.Text) == barrierText:
-			return tracking.passed()
+			return tracking.completeBarrier()
 		case v.Kind != resp.KindPush && string(v.Text) != "PONG":
 			return tracking.reply(v)
 		case v.Kind != resp.KindPush || len(v.List) != 2 || string(v.List[0].Text) != "invalidate":

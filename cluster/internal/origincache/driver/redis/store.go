@@ -99,20 +99,20 @@ type trackingConn struct {
 	conn *conn
 
 	mu    sync.Mutex
-	sent  []*linkedStore // stores awaiting replies, oldest first
-	ended error          // why the connection closed
+	sent  []*pendingStore // stores awaiting replies, oldest first
+	ended error           // why the connection closed
 
 	barriers []func(error) // in flight, oldest first; see freshness.Barriers for the limit
 }
 
-type linkedStore struct {
+type pendingStore struct {
 	*driver.Store
 	result result
 	timer  *time.Timer
 }
 
 // end reports the result, unless the store has already timed out.
-func (s *linkedStore) end(refused int, err error) {
+func (s *pendingStore) end(refused int, err error) {
 	if s.timer.Stop() {
 		s.Done(refused, err)
 	}
@@ -126,7 +126,7 @@ func (k *trackingConn) store(s *driver.Store) {
 		s.Done(-1, driver.NotSent{Reason: s.Origin.ClientError(k.ended)})
 		return
 	}
-	l := &linkedStore{Store: s, result: newResult(len(s.Writes))}
+	l := &pendingStore{Store: s, result: newResult(len(s.Writes))}
 	l.timer = time.AfterFunc(time.Until(s.Deadline), func() { s.Done(-1, s.Origin.ClientError(outbound.ErrNoAnswer)) })
 	k.sent = append(k.sent, l)
 	k.write(appendStore(nil, s.Writes), s.Deadline)

@@ -197,8 +197,8 @@ func (c *change) request() Request {
 	case exists && assignments != nil:
 		r.SQL = "UPDATE " + c.table + " SET " + strings.Join(assignments, ", ") + c.where
 	case !exists && c.inserts():
-		for i := range c.stars {
-			assignments = append(assignments, quote(c.stars[i].Name)+" = "+parameter(&c.stars[i], i+1))
+		for i := range c.wildcards {
+			assignments = append(assignments, quote(c.wildcards[i].Name)+" = "+parameter(&c.wildcards[i], i+1))
 		}
 		r.SQL = "INSERT INTO " + c.table + " SET " + strings.Join(assignments, ", ")
 	}

@@ -33,7 +33,7 @@ func (m *Mapping) buildGets() {
 		if keys&(keys-1) == 0 {
 			m.gets = append(m.gets, sql)
 		}
-		sql += " OR " + m.compare(keys*len(m.stars), len(m.stars), "=")
+		sql += " OR " + m.compare(keys*len(m.wildcards), len(m.wildcards), "=")
 	}
 }
 
@@ -43,9 +43,9 @@ func (m *Mapping) HasTable() bool { return m.table != "" }
 // GetAll is like Get for several keys of a table. It takes the wildcard values of all the keys, concatenated. Found
 // picks each key's row from the result.
 func (m *Mapping) GetAll(wildcards [][]byte) Request {
-	size := bits.Len(uint(len(wildcards)/len(m.stars) - 1))
-	for len(wildcards) < len(m.stars)<<size {
-		wildcards = append(wildcards, wildcards[:len(m.stars)]...)
+	size := bits.Len(uint(len(wildcards)/len(m.wildcards) - 1))
+	for len(wildcards) < len(m.wildcards)<<size {
+		wildcards = append(wildcards, wildcards[:len(m.wildcards)]...)
 	}
 	return Request{SQL: m.gets[size], Args: wildcards}
 }
@@ -98,7 +98,7 @@ var errNoValue = misconfigured("the query returns no column with a value")
 
 // keyIndex returns column's position in the table's primary key, or -1.
 func (m *Mapping) keyIndex(column string) int {
-	return slices.IndexFunc(m.stars, func(c mywire.Column) bool { return m.table != "" && c.Name == column })
+	return slices.IndexFunc(m.wildcards, func(c mywire.Column) bool { return m.table != "" && c.Name == column })
 }
 
 // timeLeft computes row.left. NULL, the zero date and the far future mean that the row never expires.

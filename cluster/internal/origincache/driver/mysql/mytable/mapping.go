@@ -22,9 +22,9 @@ type Mapping struct {
 	// caller sets it before it calls Recheck.
 	Repeated []int
 
-	settings *config.Origin
-	get      string          // the load query; for a table, it selects the key columns and then the value
-	stars    []mywire.Column // the column for each wildcard; nil if unknown
+	settings  *config.Origin
+	get       string          // the load query; for a table, it selects the key columns and then the value
+	wildcards []mywire.Column // the column for each wildcard; nil if unknown
 
 	table      string   // quoted name; empty if get is the user's query
 	where      string   // matches a key's row, and any row that the collation considers equal
@@ -36,8 +36,8 @@ type Mapping struct {
 
 // OfQuery returns the Mapping for the get option. wildcards describes the column that each wildcard's values come from
 // (see the depends option), or is nil if that is unknown.
-func OfQuery(settings *config.Origin, stars []mywire.Column) *Mapping {
-	return &Mapping{settings: settings, get: settings.Get, stars: stars}
+func OfQuery(settings *config.Origin, wildcards []mywire.Column) *Mapping {
+	return &Mapping{settings: settings, get: settings.Get, wildcards: wildcards}
 }
 
 // OfTable returns the Mapping for the table option.
@@ -68,7 +68,7 @@ func OfTable(run Session, settings *config.Origin, schema, name string) (*Mappin
 	if err != nil || len(empty.Columns) < len(key) {
 		return nil, cmp.Or(err, errUnexpected)
 	}
-	m.stars = empty.Columns[:len(key)]
+	m.wildcards = empty.Columns[:len(key)]
 	m.where = " WHERE " + m.compare(0, len(key), "=")
 	m.get += m.where
 	m.buildGets()
@@ -108,14 +108,14 @@ func (m *Mapping) describe(run Session, schema, name string) (key []string, err 
 
 // compare returns an SQL condition that compares the first n key columns with parameters, numbered from offset+1. The
 // nth column uses the operator lastOp, and the others use "=".
-func (m *Mapping) compare(before, n int, last string) string {
+func (m *Mapping) compare(offset, n int, lastOp string) string {
 	all := make([]string, n)
 	for i := range all {
 		operator := "="
 		if i == n-1 {
-			operator = last
+			operator = lastOp
 		}
-		all[i] = quote(m.stars[i].Name) + " " + operator + " " + parameter(&m.stars[i], before+i+1)
+		all[i] = quote(m.wildcards[i].Name) + " " + operator + " " + parameter(&m.wildcards[i], offset+i+1)
 	}
 	return strings.Join(all, " AND ")
 }
@@ -124,9 +124,9 @@ func (m *Mapping) compare(before, n int, last string) string {
 // spellings count as missing keys, because a change to the row would not invalidate them. With a user's query, so does
 // text that ends with a space.
 func (m *Mapping) MayExist(stars [][]byte) bool {
-	for i := range m.stars {
-		padded := m.table == "" && m.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
-		if padded || !m.stars[i].Spells(stars[i]) {
+	for i := range m.wildcards {
+		padded := m.table == "" && m.wildcards[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
+		if padded || !m.wildcards[i].Spells(stars[i]) {
 			return false
 		}
 	}
@@ -139,16 +139,16 @@ func (m *Mapping) List(run Session, after []byte, n int) (found [][][]byte, next
 		return nil, nil, origin.ErrNoList
 	}
 	var last [][]byte
-	if after != nil && (json.Unmarshal(after, &last) != nil || len(last) != len(m.stars)) {
+	if after != nil && (json.Unmarshal(after, &last) != nil || len(last) != len(m.wildcards)) {
 		return nil, nil, refuse("the cursor does not fit the primary key of " + m.table)
 	}
-	var behind []string
+	var afterCursor []string
 	for i := range last {
-		behind = append(behind, m.compare(0, i+1, ">"))
+		afterCursor = append(afterCursor, m.compare(0, i+1, ">"))
 	}
 	page, err := run.one(fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %[1]s LIMIT %[4]d",
-		QuoteAll(namesOf(m.stars)), m.table, cmp.Or(strings.Join(behind, " OR "), "TRUE"), n), last...)
-	if err != nil || len(page.Columns) != len(m.stars) {
+		QuoteAll(namesOf(m.wildcards)), m.table, cmp.Or(strings.Join(afterCursor, " OR "), "TRUE"), n), last...)
+	if err != nil || len(page.Columns) != len(m.wildcards) {
 		return nil, nil, cmp.Or(err, errUnexpected)
 	}
 	if len(page.Rows) == n {

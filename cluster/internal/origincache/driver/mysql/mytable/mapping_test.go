@@ -72,7 +72,7 @@ func TestEachASCIICharacterSurvivesJSON(t *testing.T) {
 
 func TestACutValueIsRefusedWithAndWithoutDependencies(t *testing.T) {
 	for _, stars := range [][]mywire.Column{nil, {{Name: "id"}}} {
-		_, err := OfQuery(new(config.Origin), stars).Settle(func(...Request) ([]mywire.Result, error) {
+		_, err := OfQuery(new(config.Origin), stars).Recheck(func(...Request) ([]mywire.Result, error) {
 			return []mywire.Result{{Warnings: 1}, resultOf("Level,Code,Message", "Warning,1260,cut")}, nil
 		}, keyOne.Stars)
 		assert.ErrorContains(t, err, "raise group_concat_max_len")

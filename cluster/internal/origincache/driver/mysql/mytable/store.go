@@ -93,7 +93,7 @@ func (s *Store) checkTable() error {
 		return misconfigured("writes need transactions: run ALTER TABLE " + s.table + " ENGINE = InnoDB")
 	}
 	// Without its key columns, a row of only NULLs would be an empty hash, which counts as a missing key.
-	for _, name := range namesOf(s.stars) {
+	for _, name := range namesOf(s.wildcards) {
 		if s.settings.Columns != nil && !slices.Contains(s.settings.Columns, name) {
 			return misconfigured("writes need the primary key in the option columns: add " + name)
 		}
@@ -147,7 +147,7 @@ func (s *Store) lockPosition() (uint64, error) {
 func (s *Store) writeAll() error {
 	write := s.writeRows
 	if s.table == "" {
-		write = s.writeOwn
+		write = s.writeWithUserSQL
 	}
 	var group []int
 	keys := map[string]bool{}
@@ -241,10 +241,10 @@ func (s *Store) writeRows(group []int) error {
 
 // writeWithUserSQL runs the user's set and del statements. It checks their warnings, because MariaDB's DELETE only
 // warns when it coerces a key such as "42x" to 42.
-func (s *Store) writeOwn(group []int) error {
+func (s *Store) writeWithUserSQL(group []int) error {
 	var requests []Request
 	for _, i := range group {
-		requests = append(requests, s.ownRequest(i), showWarnings)
+		requests = append(requests, s.userRequest(i), showWarnings)
 	}
 	results, err := s.Session(requests...)
 	for _, i := range group {
@@ -263,9 +263,9 @@ func (s *Store) writeOwn(group []int) error {
 	return nil
 }
 
-// ownRequest returns the user's set or del statement for write i. It passes a hash as a JSON object, because the server
-// has no arrays.
-func (s *Store) ownRequest(i int) Request {
+// userRequest returns the user's set or del statement for write i. It passes a hash as a JSON object, because the
+// server has no arrays.
+func (s *Store) userRequest(i int) Request {
 	w := &s.Writes[i]
 	if deletes(w) {
 		return Request{SQL: s.settings.Del, Args: w.Stars}

@@ -17,11 +17,13 @@ var limits = map[int]string{1260: "group_concat_max_len", 1301: "max_allowed_pac
 
 // NeedsRecheck reports whether the user's query raised warnings. It may then have matched a row by only part of a
 // wildcard value ("42x" matches 42), or returned a truncated value.
-func (m *Mapping) Doubts(result mywire.Result) bool { return m.table == "" && result.Warnings > 0 }
+func (m *Mapping) NeedsRecheck(result mywire.Result) bool {
+	return m.table == "" && result.Warnings > 0
+}
 
 // Recheck reruns a query for which NeedsRecheck was true, and reads its warnings. It returns an error if one of them
 // makes the result wrong.
-func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
+func (m *Mapping) Recheck(run Session, stars [][]byte) (mywire.Result, error) {
 	results, err := run(m.Get(stars), showWarnings)
 	if err != nil {
 		return mywire.Result{}, err
@@ -39,12 +41,12 @@ func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, 
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
 	}
-	anyText := slices.ContainsFunc(m.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
+	anyText := slices.ContainsFunc(m.wildcards, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
 	for _, row := range warnings.Rows {
 		quoted := func(star int) bool { return quotesWildcard(row[2], stars[star:star+1]) }
 		switch code, _ := strconv.Atoi(string(row[1])); {
 		case code == truncated && !writes && slices.ContainsFunc(m.Repeated, quoted): // as in id = $1 OR slug = $1
-		case code == truncated && (m.stars == nil || writes && anyText) && quotesWildcard(row[2], stars):
+		case code == truncated && (m.wildcards == nil || writes && anyText) && quotesWildcard(row[2], stars):
 			return &mywire.Error{Code: code, Message: string(row[2])}
 		case limits[code] != "":
 			return refuse(fmt.Sprintf("%s; raise %s in the database, and restart Duva", row[2], limits[code]))

@@ -14,7 +14,7 @@ func TestAStarThatMayBeAnyTextIsNotCutInAWrite(t *testing.T) {
 	warning := [][]byte{[]byte("Warning"), []byte(strconv.Itoa(truncated)), []byte("Truncated incorrect value: '42x'")}
 	result := mywire.Result{Warnings: 1}
 	warnings := mywire.Result{Columns: make([]mywire.Column, 3), Rows: [][][]byte{warning}}
-	l, stars := &Mapping{stars: []mywire.Column{{Kind: mywire.Binary}}}, [][]byte{[]byte("42x")}
+	l, stars := &Mapping{wildcards: []mywire.Column{{Kind: mywire.Binary}}}, [][]byte{[]byte("42x")}
 	assert.Error(t, l.checkWarnings(result, warnings, stars, true))
 	assert.NoError(t, l.checkWarnings(result, warnings, stars, false))
 }

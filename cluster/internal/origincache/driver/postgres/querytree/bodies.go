@@ -26,13 +26,13 @@ var (
 )
 
 // brokenPromises returns the functions that are declared to read no table, although their bodies do.
-func (n *Names) brokenPromises() (ways []string) {
+func (n *Names) brokenPromises() (sources []string) {
 	for i, f := range n.Functions {
 		if f.Promised && n.reads(i, map[int]bool{}) {
-			ways = append(ways, "the function "+f.Signature)
+			sources = append(sources, "the function "+f.Signature)
 		}
 	}
-	return ways
+	return sources
 }
 
 // reads reports whether Functions[index] reads a relation, or calls a function with the same name as one that does.
