@@ -45,7 +45,8 @@ func chooseIssuer(env func(string) string) (i issuer, err error) {
 	return i, err
 }
 
-// stsAddress returns the STS endpoint. There is no default, because another provider's token must not be sent to AWS.
+// stsAddress returns the STS endpoint. It falls back to AWS's own endpoint only if AWS_STS_REGIONAL_ENDPOINTS asks for
+// it, because another provider's token must not be sent to AWS.
 func stsAddress(env func(string) string) (string, error) {
 	address := cmp.Or(env("AWS_ENDPOINT_URL_STS"), env("AWS_ENDPOINT_URL"))
 	region := cmp.Or(env("AWS_REGION"), env("AWS_DEFAULT_REGION"))

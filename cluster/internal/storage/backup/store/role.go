@@ -58,7 +58,7 @@ func (r *role) current(ctx context.Context, transport *http.Transport, now time.
 	return r.key, nil
 }
 
-// forget makes the next request fetch new credentials, and reports whether the role is in use.
+// forget makes the next request fetch new credentials, and reports whether the role has ever supplied any.
 func (r *role) forget() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -114,7 +114,8 @@ func issuerError(status int, code string) error {
 		return err
 	}
 	err = fmt.Errorf("%w: check the token, and that the role trusts it", err)
-	if code == "InvalidIdentityToken" { // STS also returns this if it times out fetching the provider's keys
+	// This code is worth a retry, because STS also returns it if it times out fetching the provider's keys.
+	if code == "InvalidIdentityToken" {
 		return err
 	}
 	return permanent{err}

@@ -33,7 +33,7 @@ func (c credentials) sign(r *http.Request, body []byte, region string, now time.
 	}
 	requestHash := hexHash([]byte(strings.Join(append(lines, "", signed, bodyHash), "\n")))
 
-	// Each part of the scope derives the next key, and the last key produces the signature.
+	// In this chain of HMACs, those over the scope's parts derive the signing key, and the last one is the signature.
 	parts := []string{stamp[:len("20060102")], region, "s3", "aws4_request"}
 	scope, key := strings.Join(parts, "/"), []byte("AWS4"+c.secret)
 	for _, text := range append(parts, algorithm+"\n"+stamp+"\n"+scope+"\n"+requestHash) {

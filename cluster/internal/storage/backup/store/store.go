@@ -11,17 +11,17 @@ import (
 	"duva/config"
 )
 
-// Store is a flat collection of files. Its errors include the file name, and never contain secrets.
+// Store is a flat collection of files. Its errors never contain secrets.
 type Store interface {
-	// Put creates a file with the bytes that write produces. about is an estimate of the file's size, and must be at
-	// least half of the real size. After an error, the file is either complete or absent.
+	// Put creates a file with the bytes that the write callback produces. The argument about estimates the file's size,
+	// and must be at least half of the real size. After an error, the file is either complete or absent.
 	Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error
 	// Get opens a file.
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
 	// List returns the names of all files.
 	List(ctx context.Context) ([]string, error)
-	// Search returns the path of any file with the given suffix, here or in a readable subfolder, or "" if there is
-	// none.
+	// Search returns the relative path of a file with the given suffix, or "" if it finds none. Unlike List, it also
+	// looks in subfolders.
 	Search(ctx context.Context, suffix string) (path string)
 	// Delete deletes a file, which need not exist.
 	Delete(ctx context.Context, name string) error

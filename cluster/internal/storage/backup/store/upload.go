@@ -65,7 +65,7 @@ func (s *s3Store) Put(ctx context.Context, name string, about int64, write func(
 	if err != nil && u.id != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTime)
 		defer cancel()
-		_ = s.abort(ctx, u.key, u.id) // if this fails, Abort retries
+		_ = s.abort(ctx, u.key, u.id) // if this fails, a later Abort cleans up
 	}
 	return err
 }
@@ -139,8 +139,9 @@ func (u *upload) finish() error {
 	return err
 }
 
-// exists reports whether the object is complete. A store may take minutes to assemble the parts. If the connection
-// breaks during that time, the retried request finds that the upload no longer exists.
+// exists reports whether the object exists with the given size, in which case the upload succeeded despite an error. A
+// store may take minutes to assemble the parts. If the connection breaks during that time, the retried request fails
+// because the upload no longer exists.
 func (u *upload) exists(size int64) bool {
 	d := &download{ctx: u.ctx, client: u.client, request: request{method: http.MethodGet, key: u.key}}
 	defer d.Close()
@@ -153,8 +154,9 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 	for i := range maxPages {
 		page, err := callXML[uploads](ctx, s.client, r)
 		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
-			// MinIO treats the prefix as a whole key, but without a prefix it lists all uploads in one page. In other
-			// stores, our permissions may cover only the prefix, so a rejection is ignored, whatever its code.
+			// The empty listing may be wrong, because MinIO treats the prefix as a whole key. Ask again without a
+			// prefix, for which MinIO lists all uploads in one page. Other stores may reject that request, since our
+			// permissions may cover only the prefix, so a rejection is not an error.
 			r.query.Del("prefix")
 			page, err = callXML[uploads](ctx, s.client, r)
 			refused, ok := errors.AsType[*s3Error](err)
