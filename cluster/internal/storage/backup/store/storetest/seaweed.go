@@ -16,7 +16,7 @@ import (
 	"duva/resp/proctest"
 )
 
-// StartSeaweed starts the SeaweedFS binary specified by $WEED, and creates Bucket. The server accepts only signed
+// StartSeaweed starts the SeaweedFS binary specified by $WEED, and creates Bucket. The server accepts only signed S3
 // requests, listens only on the loopback address, and sends no telemetry.
 func StartSeaweed(t testing.TB) config.S3 {
 	if test, ok := t.(*testing.T); ok {
