@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	lastEntries = 256 // how many entries at the end of each log are always noted
+	lastEntries = 256 // roughly how many entries at the end of each log are always noted
 	lineBytes   = 256
 	maxBytes    = 4 << 20 // a larger file is treated as empty
 )
@@ -18,7 +18,7 @@ const (
 // Note describes an entry that was being applied when a startup died.
 type Note struct {
 	Shard    int
-	Index    uint64 // 0 for an unknown entry before the last lastEntries
+	Index    uint64 // 0 if the startup died before reaching the entries that it notes
 	Time     int64  // Unix milliseconds
 	Starts   int    // how many startups have died at this entry
 	Commands string // contains no spaces; truncated if long
