@@ -76,8 +76,8 @@ const (
 	rdbFile = "dump.rdb" // the default value of dbfilename
 )
 
-// Files lists all files except temporary ones. A cluster node's files contain their cluster's ID, so a new log ignores
-// them.
+// Files lists the files in the data directory, except temporary ones. Most of a cluster node's files contain the
+// cluster's ID, so that the log of a new cluster ignores them.
 var Files = []File{
 	{Super, anyServer, true, "the log's identity"},
 	{Log, anyServer, true, "recent writes"},
