@@ -9,18 +9,18 @@ import (
 )
 
 // After a clock is set back, some times occur twice in a log, so a time alone does not identify a position. But the
-// usual reason for --until is the first flush at or after that time. We call that flush's entry the shard's cut. The
-// cut and all later entries and snapshots are never treated as older than --until, whatever their timestamps say.
+// usual reason for --until is the first flush at or after that time (see step.distance for other reasons). We call that
+// entry the shard's cut. The cut and all later entries and snapshots are never treated as older than --until, whatever
+// their timestamps say. In this example, the clock is set back at the vertical bar:
 //
 //	timestamps  58 59 FLUSHALL at 60 | 01 02 snapshot at 03
 //	treated as  58 59             60 | 60 60             60
 
-// cutSpread is the maximum difference between the times of one flush in different shards, whose leaders each use their
-// own clock.
+// cutSpread is how far apart the times of one flush may be in different shards, whose leaders each use their own clock.
 const cutSpread cache.Millis = 10_000
 
-// read feeds each history its entries. The entries function iterates over one history's entries, and is called twice
-// per history if --until is set.
+// read finds the cuts, and then passes each history's entries to history.add. The entries callback iterates over one
+// history's entries, and is called twice per history if --until is set.
 func (p *planner) read(entries func(h *history, take func(step))) {
 	cuts := p.findCuts(entries)
 	for _, shard := range slices.Sorted(maps.Keys(p.histories)) {
@@ -40,7 +40,8 @@ func (p *planner) read(entries func(h *history, take func(step))) {
 	}
 }
 
-// findCuts returns each shard's cut. It omits cuts that belong to a later flush than the other shards' cuts.
+// findCuts returns each shard's cut. It omits a cut that is more than cutSpread later than the earliest one, because
+// that must be a different flush.
 func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 	cuts, nearest := map[int]step{}, never
 	if p.until == never {
@@ -64,9 +65,10 @@ func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 	return cuts
 }
 
-// distance scores how likely the entry is to be the reason for --until. A lower score is likelier, and the constant
-// never rules the entry out. Most scripts don't flush, so a script counts only if its time matches exactly, and ranks
-// after the flushes that the report lists under that time.
+// distance scores how likely the entry is to be the reason for --until. The lowest score wins, and a result of never
+// rules the entry out. A flush or crash scores its delay after --until. Most scripts don't flush, so a script counts
+// only if its time matches exactly. It scores flushSpread, so that it loses to the flushes that the report lists under
+// that time.
 func (s step) distance(until cache.Millis) cache.Millis {
 	switch {
 	case s.harmful && s.time >= until:
@@ -80,9 +82,9 @@ func (s step) distance(until cache.Millis) cache.Millis {
 // reachesCut reports whether index is at or after the cut.
 func (h *history) reachesCut(index uint64) bool { return h.cut.index != 0 && index >= h.cut.index }
 
-// setsClockBackToCut reports whether the log's clock was set back at the next entry, s, at or just before the flush
-// that --until refers to. The clock is set back only when a write arrives, so the log does not necessarily have an
-// entry older than until between that jump and the flush.
+// setsClockBackToCut reports whether the log's clock jumps back at the next entry, s, on the way to the flush that
+// --until refers to. The entries before the jump then precede the flush, despite their later timestamps. history.add
+// cannot wait for an entry older than --until to reveal this, because the flush may be the first write after the jump.
 func (h *history) setsClockBackToCut(s step, until cache.Millis) bool {
 	if s.time == 0 || s.index > h.cut.index || s.time > h.cut.time || h.cut.time-until >= flushSpread {
 		return false

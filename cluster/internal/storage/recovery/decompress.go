@@ -9,8 +9,8 @@ import (
 	"duva/persist/rdb"
 )
 
-// decompress copies an RDB file, and rewrites the values that save-compressed kept compressed in the standard format.
-// Everything else is copied byte for byte, so the file must have no checksum.
+// decompress copies an RDB file, converting any values that the save-compressed setting left compressed to the standard
+// format. Everything else is copied byte for byte. A checksum would become invalid, so the file must not have one.
 func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 	var (
 		original bytes.Buffer // read from the file, but not yet copied or replaced
@@ -26,12 +26,12 @@ func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decode: decode}
 	in := rdb.NewReader(io.TeeReader(file, &original), options)
 	enc := rdb.Encoder{Compress: useLZF}
-	consume := func() []byte { // returns the bytes that in has parsed since the last call
+	consume := func() []byte { // returns the bytes parsed since the last call
 		length := in.Offset() - consumed
 		consumed += length
 		return original.Next(int(length))
 	}
-	out := bufio.NewWriter(w) // Flush returns the first error
+	out := bufio.NewWriter(w) // write errors are sticky, so only Flush is checked
 	for {
 		decoded = false
 		e, err := in.Next()
@@ -53,7 +53,7 @@ func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 	}
 }
 
-// appendItem encodes the item that in has just returned.
+// appendItem encodes e, the item that the reader has just returned.
 func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]byte, error) {
 	enc.Use = e.Use
 	switch {
@@ -76,7 +76,7 @@ func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]b
 	return dst, nil
 }
 
-// visitElements reads the elements of the item that in has just returned, if it has any.
+// visitElements reads the elements, if any, of the item that the reader has just returned.
 func visitElements(in *rdb.Reader, visit func(rdb.Element)) error {
 	for {
 		element, err := in.Element()

@@ -110,7 +110,8 @@ func (d *directory) open(dump string) error {
 		"data directory, or set --dbfilename", dump)
 }
 
-// usesLog reports whether the log supersedes the RDB file. A standalone server's log does once it has a snapshot.
+// usesLog reports whether the log supersedes the RDB file. A cluster node's log always does. A standalone server's log
+// does if it has a snapshot or is damaged, unless the server was deleting it.
 func (d *directory) usesLog(a *persist.Archive) bool {
 	if a.Identity.Shards != 0 {
 		return true

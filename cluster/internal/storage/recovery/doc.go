@@ -11,16 +11,17 @@
 //	output.go     concatenates the shards' dumps
 //
 // A route starts from a snapshot or an empty log, and replays entries from there. If a shard was created by a split and
-// has no snapshot yet, its route continues one of its parent's:
+// has no snapshot yet, its route continues one of its parent's from the seal, the parent's last entry:
 //
 //	snapshot 40 --entries of shard 0--> seal 90 --split--> --entries of shard 2--> 130
 //
 // # Design
 //
-// The newest replica is the one that Raft would elect: its last entry has the highest term, and then the highest index.
-// All of its entries are used. A follower learns of a commit later than the client does, so its last entries have
-// usually been acknowledged.
+// Recovery prefers the replica that Raft would elect: its last entry has the highest term, and then the highest index.
+// Even entries that it doesn't know to be committed are used. A follower learns of a commit later than the client does,
+// so those entries have usually been acknowledged.
 //
-// A command that lets a minority keep running would avoid copying the data. But a lost node that came back would then
-// find a cluster with the same identity and a different history. A new cluster cannot be mistaken for the old one.
+// The alternative, a command that lets a minority of the nodes keep running, would avoid copying the data. But a lost
+// node that came back would then find a cluster with the same identity and a different history. A new cluster cannot be
+// mistaken for the old one.
 package recovery

@@ -14,7 +14,8 @@ import (
 
 const metaGroup persist.Group = 0
 
-// position is a position in a shard's log. A child shard has a higher number than its parent, and continues its log.
+// position is a position in a shard's log. Positions are ordered by shard first, because a child shard continues its
+// parent's log after a split, and has a higher number.
 type position struct {
 	shard       int
 	term, index uint64
@@ -60,9 +61,11 @@ type step struct {
 
 func (h *history) end() position { return position{h.shard, h.LastTerm, h.Hard.Last} }
 
-// add processes the next entry. Many entries can share a millisecond, so those at exactly --until are kept up to the
-// first flush, script or crash. If an entry older than --until follows newer ones, a clock was ahead, so the entries
-// excluded so far are included again. That applies only before h.cut.
+// add processes the next entry, and advances h.stop unless --until excludes the entry.
+//
+// Many entries can share a millisecond, so those at exactly --until are kept, up to the first flush, script or crash.
+// If an entry older than --until follows newer ones and precedes h.cut, a clock was ahead, so the entries excluded so
+// far are included again.
 func (h *history) add(s step, until cache.Millis) {
 	at := s.time
 	if at != 0 && h.reachesCut(s.index) {

@@ -14,8 +14,8 @@ import (
 	"duva/raft"
 )
 
-// readCluster finds the meta group's newest state. The files next to the logs hold copies of its users, settings,
-// libraries and indexes, which help if its replicas are damaged.
+// readCluster finds the newest state of the meta group, the Raft group that stores the cluster's metadata. The files
+// next to the logs hold copies of its users, settings, libraries and indexes, which help if its replicas are damaged.
 func (r *recovery) readCluster() {
 	t, unfinished := &r.setup.cluster, true
 	for i, d := range r.dirs {
@@ -145,8 +145,8 @@ func (r *recovery) learn(other *topology.Topology) {
 	t.Libraries, t.Indexes = newer(known.Libraries, other.Libraries), newer(known.Indexes, other.Indexes)
 }
 
-// newer returns the newer of a and b. It prefers b on a tie, because the logs are read last and only they have
-// checksums.
+// newer returns the newer of a and b. On a tie it prefers b, which was read later. The logs are read last, and unlike
+// the files next to them, they have checksums.
 func newer(a, b topology.Texts) topology.Texts {
 	if a.Version > b.Version {
 		return a

@@ -60,7 +60,7 @@ func createOutput(path string, dirs []string) (*output, error) {
 	return o, nil
 }
 
-// contains reports whether dir is inner or one of its ancestors. inner must be absolute and free of symlinks.
+// contains reports whether the path inner is dir or lies below it. That path must be absolute and free of symlinks.
 func contains(dir, inner string) bool {
 	a, errA := os.Stat(dir)
 	b, errB := os.Stat(inner)
@@ -122,7 +122,8 @@ func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 	return errors.Join(err, o.disk.SyncDir("."))
 }
 
-// seal makes a second pass over the file, because its version is only known now, and both checksums cover the version.
+// seal writes the final RDB version and checksum, and returns the file's size and SHA-256. This takes a second pass
+// over the file, because the version is only known now, and both checksums cover it.
 func (o *output) seal() (m backup.Manifest, err error) {
 	header, size := int64(len(o.header)), o.writer.Bytes()
 	if err := o.writer.Finish(); err != nil {

@@ -50,8 +50,8 @@ func (r route) upTo(index uint64) route {
 	return r
 }
 
-// planAll returns the plans in slot order. If the files don't go back as far as until, earliest is the first later time
-// that can be recovered. Otherwise it is 0.
+// planAll returns the plans in slot order. If the files don't go back as far as --until, it also returns the earliest
+// later time that can be recovered, and otherwise 0.
 func (p *planner) planAll() (plans []plan, earliest cache.Millis) {
 	absent := p.absentees()
 	for _, shard := range p.shards() {
@@ -68,7 +68,8 @@ func (p *planner) planAll() (plans []plan, earliest cache.Millis) {
 	return plans, earliest
 }
 
-// absenceTime is far longer than a follower normally lags.
+// absenceTime is how far a node's last write must lag for the node to count as absent. A follower normally lags far
+// less.
 const absenceTime cache.Millis = 5000
 
 // absentees returns the nodes that were down or partitioned while other replicas of their shards accepted writes.
@@ -105,7 +106,8 @@ func (p *planner) beginning() cache.Millis {
 	return first
 }
 
-// shards returns the shards that have not been split. A child's replica may be newer than the layout.
+// shards returns the shards that have not been split. The layout may predate a split, so a shard also counts as split
+// if there is a replica of one of its descendants.
 func (p *planner) shards() []int {
 	if p.layout == nil {
 		return []int{node.Whole}
@@ -151,7 +153,7 @@ func (p *planner) plan(shard int) plan {
 		h := r.final().history
 		current := !h.Dropped && h.end() == newest && h.isMember() && (h.stop == newest || h.refused != 0)
 		r.committed, r.behind = p.committed(h), !current && !p.passesUntil(h)
-		if !r.behind || !h.Dropped { // a deleted replica may be of any age
+		if !r.behind || !h.Dropped { // skip a deleted replica that is behind, as it may be of any age
 			result.routes = append(result.routes, r)
 		}
 	}
@@ -177,7 +179,7 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// routes returns all routes that end in a shard of a lineage.
+// routes returns all routes that end in lineage[0] or in one of its ancestors.
 func (p *planner) routes(lineage []int) []route {
 	if len(lineage) == 0 {
 		return nil
@@ -192,10 +194,11 @@ func (p *planner) routes(lineage []int) []route {
 		}
 		whole := leg{h, h.From.Index, h.stop.index}
 		switch {
-		case h.From.Chain != 0 || h.Hard.Last == 0: // it lacks the first entries, or is still waiting to be copied
+		case h.From.Chain != 0 || h.Hard.Last == 0: // no route: h lacks its first entries, or awaits its initial copy
 		case len(lineage) > 1:
 			all = append(all, continued(inherited, lineage[1], whole)...)
-		case h.From.Index == 0 && p.layout != nil: // a standalone log starts from an RDB file's keys
+		// Only a cluster's shard starts empty. A standalone server's log starts from an RDB file's keys.
+		case h.From.Index == 0 && p.layout != nil:
 			all = append(all, route{legs: []leg{whole}})
 		}
 	}
@@ -223,12 +226,13 @@ func (h *history) isMember() bool {
 	return len(h.config.Members) == 0 || slices.ContainsFunc(h.config.Members, isSelf)
 }
 
-// passesUntil reports whether a history has all writes before --until, regardless of what came after it.
+// passesUntil reports whether a history is known to have all writes before --until, even if it is not the newest.
 func (p *planner) passesUntil(h *history) bool {
 	return h.refused != 0 && h.refused <= h.Hard.Commit || h.Kept >= p.until && !h.config.Sealed
 }
 
-// nextBase returns the earliest time after until from which a shard can be rebuilt, or 0 if there is none.
+// nextBase returns the earliest time after --until for which a shard has a snapshot to start from, or 0 if there is
+// none.
 func (p *planner) nextBase(shard int) (earliest cache.Millis) {
 	for _, s := range p.lineage(shard) {
 		for _, h := range p.histories[s] {

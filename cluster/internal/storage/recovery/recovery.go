@@ -20,7 +20,7 @@ import (
 
 // Job describes one run of --recover.
 type Job struct {
-	Config *config.Config // Recovery is set; the other settings stand in for the servers' startup settings
+	Config *config.Config // Config.Recovery has the flags; the rest stands in for the servers' settings
 	Users  *acl.Users     // the users defined in Config
 
 	// Member reads the files next to a cluster node's log. On error, it still returns what it could read.
@@ -94,7 +94,7 @@ func Run(job Job) (complete bool, err error) {
 	return len(r.problems) == 0, nil
 }
 
-// replayLogs writes the definitions and all shards.
+// replayLogs writes the index and function definitions, and then the keys of all shards.
 func (r *recovery) replayLogs(out *output) error {
 	r.readSetup()
 	if err := downgrade.Check(r.setup.cluster.Level); err != nil {

@@ -24,7 +24,7 @@ const maxNamed = 1000
 func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (survey, error) {
 	s := file.survey(&r.progress)
 	if !s.intact() {
-		// After a disk error, mask is 0, and the survey already has that error.
+		// A read error can be ignored here: it leaves mask at 0, and the survey has already recorded it.
 		if offset, mask, _ := rdb.FlippedBit(r.progress.reading(file.whole())); mask != 0 {
 			r.problem("%s has a flipped bit at offset %d, which was corrected using the checksum: check the disk",
 				name, offset)
@@ -34,7 +34,8 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 		}
 	}
 	err := use(file.usable(s))
-	if err != nil && s.lost > 0 { // a corrupt length can make other bytes look like items
+	// A corrupt length can make other bytes look like items, so retry with only the part before the first lost key.
+	if err != nil && s.lost > 0 {
 		s.usable, s.damage = s.beforeLoss, err
 		err = use(file.usable(s))
 	}
@@ -69,14 +70,14 @@ func (f correctedFile) ReadAt(p []byte, from int64) (int, error) {
 	return n, err
 }
 
-// prefix measures the start of a file, up to the end of a key or other record.
+// prefix is the size of an initial section of a file, in bytes and in keys. It ends at a record boundary.
 type prefix struct{ bytes, keys int64 }
 
 // survey describes which parts of a file are usable.
 type survey struct {
 	usable     prefix
 	beforeLoss prefix         // ends before the first lost key
-	orphans    map[int64]bool // offsets of intact items whose container also has a damaged item
+	orphans    map[int64]bool // offsets of the intact pieces of a container that also has a damaged piece
 	lost       int            // number of lost keys
 	named      []string       // the first maxNamed lost keys
 	lastLost   string
@@ -90,7 +91,7 @@ func (s *survey) intact() bool { return s.damage == nil && s.lost == 0 }
 func (d dump) survey(p *progress) survey {
 	s, in := survey{orphans: map[int64]bool{}}, d.parts(p.reading(d.whole()))
 	var read prefix
-	var open []int64 // offsets of the items of a container whose last item hasn't been read yet
+	var open []int64 // offsets of the pieces read so far of a container that spans several items
 	aligned := true  // a damaged item's length may be wrong, so only a later checksum proves that we're in sync
 	for {
 		e, err := in.next()
@@ -124,7 +125,8 @@ func (d dump) survey(p *progress) survey {
 	}
 }
 
-// lose records that an item is skipped, along with the earlier items of its container.
+// lose records that an item is skipped. If the item is a piece of a container, earlier has the offsets of the previous
+// pieces, which are skipped too.
 func (s *survey) lose(e *rdb.Event, earlier []int64) {
 	for _, offset := range earlier {
 		s.orphans[offset] = true
@@ -198,7 +200,7 @@ func (f *lossFilter) advance() error {
 	return err
 }
 
-// partReader reads the parts of a file that may be damaged.
+// partReader reads a file that may be damaged, one part (an rdb.Event with its elements) at a time.
 type partReader struct {
 	*rdb.Reader
 	stored cache.StoredReader

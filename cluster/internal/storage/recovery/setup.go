@@ -26,7 +26,8 @@ import (
 const (
 	maxSetupBytes = 128 << 20 // a larger file of definitions or users is treated as damaged
 
-	// dropLead is the maximum time between the two steps of a flush: dropping the indexes, and then deleting the keys.
+	// dropLead is how much time we allow between the two steps of a flush: dropping the indexes, and then deleting the
+	// keys.
 	dropLead cache.Millis = 10_000
 )
 
@@ -133,11 +134,12 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 	return s
 }
 
-// sharedSettings returns the shared settings with the startup values of each of the cluster's final members. That way,
-// if a new node is configured like any one of them, the restore doesn't mistake its configuration for an edited one.
+// sharedSettings returns the shared settings, once for each distinct startup value among the cluster's members. A
+// restore treats an unfamiliar startup value as a deliberate edit and keeps it, which must not happen to a new node
+// that is configured like any of the old ones.
 func (r *recovery) sharedSettings() (all []backup.Item) {
 	nodes := sliceutil.Map(r.setup.cluster.Members, func(m topology.Member) raft.NodeID { return m.ID })
-	for _, d := range r.dirs { // the members are unknown if the meta group is damaged
+	for _, d := range r.dirs { // in case the meta group is damaged and lists no members
 		nodes = append(nodes, d.archive.Identity.Node)
 	}
 	for _, id := range nodes {
