@@ -29,7 +29,7 @@ type Queue struct {
 }
 
 // turnChunks is the number of chunks after which Read returns ErrWait even if more are queued, so that concurrent
-// streams take turns.
+// streams take turns. It does not apply after Complete.
 const turnChunks = 8
 
 // Add appends a chunk, which must not be modified afterwards. A closed Queue drops it.
