@@ -10,8 +10,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// dataDir is a vfs.Disk that stays bound to one directory, even if the directory is moved. It never touches a different
-// directory that appears at the same path, because that one may belong to another server.
+// dataDir is a vfs.Disk that stays bound to one directory, even if the directory is moved. While bound, it doesn't
+// touch a different directory that appears at the same path, because that one may belong to another server.
 type dataDir struct {
 	diskAt func(dir string) vfs.Disk
 	log    *slog.Logger
@@ -20,7 +20,7 @@ type dataDir struct {
 	path   string
 	disk   vfs.Disk // the disk rooted at path
 	dir    *os.File // kept open so that its inode isn't reused; if nil, any directory at path is accepted
-	barred bool     // dir contains another server's files
+	barred bool     // Disk.reclaim failed, for example because dir holds another server's log
 }
 
 // noDirectoryError is returned while the server has no directory. It matches both "file not found" and "no space", so
@@ -36,8 +36,8 @@ func (noDirectoryError) Unwrap() []error { return []error{fs.ErrNotExist, vfs.Er
 // inode is an open operating system file or directory.
 type inode interface{ Stat() (fs.FileInfo, error) }
 
-// elsewhere reports whether path is missing or refers to a different file than opened. It returns false for any other
-// error, which proves neither.
+// elsewhere reports whether path no longer leads to the open file, because it is missing or refers to a different file.
+// If Stat fails for any other reason, which proves neither, it returns false.
 func elsewhere(opened inode, path string) bool {
 	there, err := os.Stat(path)
 	if err != nil {
@@ -58,7 +58,7 @@ func (d *dataDir) bind(path string) error {
 	defer d.mu.Unlock()
 	if d.dir != nil {
 		if !elsewhere(d.dir, ".") {
-			_ = dir.Chdir() // otherwise a later move would look like a deletion
+			_ = dir.Chdir() // locate needs the working directory to tell a move from a deletion
 		}
 		_ = d.dir.Close() // nothing was written
 	}
@@ -69,8 +69,8 @@ func (d *dataDir) bind(path string) error {
 	return nil
 }
 
-// leave unbinds d if its directory is intact. If the directory was lost, d stays bound, so that nobody deletes a log
-// that has taken its place.
+// leave unbinds d if its directory is intact. If the directory was lost, d stays bound and its operations keep failing,
+// so that the server cannot delete another log that has appeared at the same path.
 func (d *dataDir) leave() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

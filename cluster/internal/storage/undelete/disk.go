@@ -35,8 +35,8 @@ type Disk struct {
 
 	restoring sync.Mutex
 	unlock    func() error // releases lockName; nil if this process doesn't hold that lock
-	unlockDir func()       // unlocks a directory that was taken over; like the original, it normally stays locked
-	inherited []string     // the vital files found in that directory, until the repair is complete
+	unlockDir func()       // undoes takeOver's directory lock, which is normally held until exit
+	inherited []string     // the log files that takeOver found; cleared by dropOutdated
 	loss      atomic.Pointer[loss]
 }
 
@@ -58,8 +58,8 @@ func vital(name string) bool {
 	return datadir.Find(name).OfLog
 }
 
-// protected reports whether a file is restored after being deleted. Non-vital files are restored only along with
-// others, so an operator can still delete a single marker file.
+// protected reports whether a file is restored after being deleted. A non-vital file is restored only if a vital file
+// or the lock file is missing too, so an operator can still delete a single marker file.
 func protected(name string) bool { return vital(name) || datadir.Find(name).OfMember() }
 
 // Free returns the free space on the disk, for vfs.Free.
@@ -157,7 +157,7 @@ func (d *Disk) create(name string) (vfs.File, error) {
 	return h, nil
 }
 
-// holdOpen opens the file at present, and returns a file that will be tracked under name.
+// holdOpen opens the file at currentName, so that it can be protected under name. The two differ before a rename.
 func (d *Disk) holdOpen(present, name string) (*file, error) {
 	content, err := d.openPlain(present, vfs.Read)
 	if err != nil {

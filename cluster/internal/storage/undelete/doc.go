@@ -19,7 +19,8 @@
 //
 // A crash before the copies are complete loses the files. A copy needs disk space, and blocks the file's users while it
 // is being made. Overwriting or truncating a file goes undetected. The RDB file is not restored, because operators move
-// it away on purpose. At the open file limit, a Disk gives up its descriptors; see fdlimit.go.
+// it away on purpose. At the open file limit, a Disk gives up its descriptors; see fdlimit.go. On Windows, nothing is
+// protected.
 //
 // # Design
 //

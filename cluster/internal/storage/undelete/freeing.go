@@ -69,6 +69,6 @@ func (q *freeing) free(disk vfs.Disk) (bytes int64, known bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	bytes, known = vfs.Free(disk)
-	// The OS may already count part of the first file as free, so the sum can be too high.
+	// The OS may already count part of the first file as free, so the sum can be too high. Cap it at q.expected.
 	return max(bytes, min(bytes+q.bytes, q.expected)), known
 }

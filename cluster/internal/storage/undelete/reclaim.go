@@ -41,7 +41,7 @@ func (d *Disk) reclaim() (err error) {
 	return nil
 }
 
-// takeOver locks a directory that is missing, has no log, or holds a copy of our log.
+// takeOver creates dir if necessary, and locks it. It fails if dir holds a log other than a copy of ours.
 func (d *Disk) takeOver(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -63,15 +63,16 @@ func (d *Disk) takeOver(dir string) error {
 		if vital(name) {
 			d.inherited = append(d.inherited, name)
 		} else if unfinished, _ := path.Match("*.[0-9]*.tmp", path.Base(name)); unfinished {
-			_ = disk.RemoveAbandoned(name) // it's a partial copy, which the original file's writer would rename
+			// This is a partial copy of a temporary file. The writer of the original must not rename it into place.
+			_ = disk.RemoveAbandoned(name)
 		}
 	}
 	return nil
 }
 
-// lockLog takes the log's lock, unless the log on disk belongs to another server. strange reports whether a file was
-// put there by someone other than this process. A strange superblock must be a copy of ours. If there is no superblock,
-// none of the log's files may be strange.
+// lockLog takes the log's lock, unless the log on disk belongs to another server. The isExternal callback reports
+// whether a file was put there by someone other than this process. An external superblock must be a copy of ours. If
+// there is no superblock, none of the log's files may be external.
 func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	super, err := disk.Open(datadir.Super, vfs.Read)
 	switch {
@@ -83,7 +84,8 @@ func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case slices.ContainsFunc(namesIn(disk, "."), func(name string) bool {
-		return vital(name) && strange(name) && !lacks(disk, name) // the deletion may still be in progress
+		// A deletion may still be in progress, so check that the listed file is still there.
+		return vital(name) && strange(name) && !lacks(disk, name)
 	}):
 		return errForeign
 	}

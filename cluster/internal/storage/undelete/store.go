@@ -20,7 +20,7 @@ func (d *Disk) store(f *file) error {
 	if f.content == nil {
 		return nil
 	}
-	temporary := f.name + ".0.tmp" // vfs.Replace numbers its writers from 1
+	temporary := f.name + ".0.tmp" // cannot collide with vfs.Replace, which numbers its files from 1
 	defer d.Disk.Remove(temporary) // no effect if it has been renamed
 	err := d.copy(f, temporary)
 	if err == nil {

@@ -40,7 +40,7 @@ func (d *Disk) Loss() (deleted bool, err error) {
 // and then closes them.
 func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	unlock, err = d.Disk.Lock(name)
-	// on Windows, an open file may keep its name in use
+	// Nothing is protected on Windows, where an open file may keep its name in use after being deleted.
 	if err != nil || name != lockName || runtime.GOOS == "windows" {
 		return unlock, err
 	}
