@@ -21,13 +21,15 @@
 // # The modes
 //
 // The standalone, log and replicated modes use the memory and disk sizes that the manual recommends. They start on the
-// last release, and are upgraded while one node misses an election and needs a snapshot. Next come a backlog and its
-// draining, a paused node, a failover, a kill and a power cut, as far as the mode can survive them.
+// last release, and are upgraded. In the replicated mode, one node misses an election during the upgrade and needs a
+// snapshot. Next come a backlog and its draining, a paused node, a failover, a kill and a power cut, as far as the mode
+// can survive them.
 //
 // The servers read their memory size from /proc, and their disk size from maxdisk. The OS enforces neither.
 //
 // The queues and queues-log modes have no maxmemory, and run only the queues. Their backlog nearly fills the machine.
-// They also run real Dramatiq, which doesn't retry a job whose reply was lost in an outage. -short skips queues-log.
+// They have no outages, so they can also run real Dramatiq, which doesn't retry a job whose reply was lost. -short
+// skips queues-log.
 //
 // Without -short, another test splits a replicated cluster that uses spread-keys, adds three nodes, and kills the home
 // shard's leader. Six nodes must then hold at least 1.6 times as many pages as three did. This test has no controls.
@@ -37,9 +39,9 @@
 //
 // The counts must not depend on the machine's speed. The application therefore advances in steps, each of which writes
 // 1% of maxmemory, and no TTL expires during a run. With free-running clients, a stalled client could legitimately lose
-// its session. Only the publishers and the BullMQ workers run freely, so that incidents hit requests in flight.
+// its session. Only the publishers and the libraries' workers run freely, so that incidents hit requests in flight.
 //
-// Clients retry requests after an outage, as libraries do. The table shows how often, but the test doesn't judge that.
+// Clients retry requests after an outage, as libraries do. The output shows how often, but that is not counted as harm.
 // With maxmemory, peak memory above the RAM counts as harm. The peak excludes mapped files, which the kernel can drop.
 //
 // When Redis restarts from an append-only file, it forgets which keys were in use, and then evicts at random. The drill
