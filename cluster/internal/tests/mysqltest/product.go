@@ -36,7 +36,7 @@ func (p Product) program(t testing.TB) string {
 		return path
 	}
 	if test, ok := t.(*testing.T); ok {
-		simtest.Slow(test) // a short run needs only MariaDB
+		simtest.Slow(test) // a short run skips MySQL, and tests only MariaDB
 	}
 	path, err = exec.LookPath(os.Getenv("MYSQLD"))
 	if err != nil {
