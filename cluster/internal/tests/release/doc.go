@@ -1,10 +1,12 @@
 // Package release tests the compatibility promises of the releases listed in releases_test.go. It has no other code.
+// The testdata directory is at the top of the repository.
 //
 //   - Programs that import the packages still compile: testdata/api.txt lists the exported names and constant values.
 //   - Commands, settings, INFO fields and metrics keep their names: testdata/names.txt lists them.
 //   - Files written by a release load completely: testdata/release holds its RDB file, log and cluster directories.
 //   - Each kind of cluster upgrades node by node while clients write. This test builds the releases from the
-//     repository's history, and needs the processes build tag. With -short, it upgrades only from the last release.
+//     repository's history, and needs the processes build tag. With -short, it upgrades only one kind of cluster,
+//     and only from the last release.
 //   - A logged write that was cut short by the memory budget is replayed up to the same point.
 //   - A cluster can upgrade and grow in the folders that a release's --init created.
 //   - A backup gives the same result however it is loaded into a server, and neither startup nor a save silently loses
