@@ -38,7 +38,7 @@ func Program(t testing.TB, commit string) string {
 	archive := filepath.Join(sources, "sources.tar")
 	run("git", "-C", run("git", "rev-parse", "--show-toplevel"), "archive", "-o", archive, commit)
 	run("tar", "-C", sources, "-xf", archive)
-	// Later runs must not inherit the race detector from this run's GOFLAGS.
+	// The binary is cached for later runs, so it must not get the race detector from this run's GOFLAGS.
 	run("go", "build", "-C", sources, "-trimpath", "-race=false", "-buildvcs=false", "-o", "duva")
 	// Several packages' tests may build it concurrently, and none of them may see a partial file.
 	require.NoError(t, os.Rename(filepath.Join(sources, "duva"), program))
