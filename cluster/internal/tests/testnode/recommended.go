@@ -12,7 +12,7 @@ var recommendedSettings = []struct{ name, value string }{
 	{"maxmemory", "4gb"}, {"maxmemory-policy", "allkeys-lhd"}, {"compression", "yes"},
 }
 
-// RecommendedFlags returns the settings that the README recommends, as command-line flags.
+// RecommendedFlags returns the recommended settings for a cache, as command-line flags.
 func RecommendedFlags() []string { return withRecommended(nil) }
 
 func withRecommended(flags []string) []string {

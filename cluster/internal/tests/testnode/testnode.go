@@ -26,8 +26,8 @@ func Config(t testing.TB, settings ...string) *config.Config {
 	return cfg
 }
 
-// Start starts a node, which takes ownership of ports.Origins. clock is its wall clock, or nil for the machine's. A
-// panic in an actor fails the test.
+// Start starts a node. When the test ends, it stops the node and closes ports.Origins. clock is the node's wall clock,
+// or nil for the machine's. A panic in an actor fails the test.
 func Start(t testing.TB, cfg *config.Config, ports node.Ports, clock func() time.Time) *node.Node {
 	var sys *actor.System
 	panicked := func(name string, value any, stack []byte) {
