@@ -35,7 +35,7 @@ func bootID() (id [16]byte) {
 }
 
 // File descriptors that are not available to clients. reservedFiles covers the listeners, the log and the poller. In
-// addition, there is one event loop per processor, and each needs filesPerLoop.
+// addition, there may be one event loop per processor, and each needs filesPerLoop.
 const (
 	reservedFiles = 32
 	filesPerLoop  = 3

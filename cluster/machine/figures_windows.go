@@ -42,5 +42,6 @@ func bootID() (id [16]byte) {
 	return id
 }
 
-// MaxClients returns 1<<20, which also caps the result on other systems. Windows has no lower limit on open files.
+// MaxClients returns 1<<20, the cap that also applies on other systems. Windows has no open file limit that would
+// reduce it.
 func MaxClients() int { return 1 << 20 }

@@ -20,9 +20,9 @@ import (
 // the file when it replaces one of those units.
 const pinFile = "ignore-dir"
 
-// PlaceService chooses the data directory for a server started with --state-dir, which the systemd unit passes. It
-// never lets the server start empty in another directory while the state directory holds data. writable checks that a
-// directory can be written to.
+// PlaceService chooses the data directory for a server started with --state-dir, which the systemd unit passes. Unless
+// the server is diskless, it must not start empty in another directory while the state directory holds data. The
+// writable callback checks that a directory can be written to.
 func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	state, pin := cfg.StateDir, filepath.Join(cfg.StateDir, pinFile)
 	if state == "" {
@@ -40,7 +40,7 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	switch {
 	case sameFile(dir, state):
 		if !cfg.Check {
-			_ = os.Remove(pin) // honor future changes to dir; if removal fails, the warning below mentions the file
+			_ = os.Remove(pin) // honor future changes to dir; if removal fails, a later startup warns about it
 		}
 		return nil
 	case exists(pin):
@@ -68,8 +68,8 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	return nil
 }
 
-// PlaceInFolder creates the data directory of a node that was set up with --init, if it does not exist yet. A systemd
-// service uses its state directory instead.
+// PlaceInFolder chooses the data directory of a node that was set up with --init, and creates it if necessary. A
+// systemd service uses its state directory instead.
 func PlaceInFolder(cfg *config.Config) error {
 	folder := cfg.Folder()
 	switch {
@@ -92,7 +92,7 @@ func PlaceInFolder(cfg *config.Config) error {
 	return nil
 }
 
-// errElsewhere returns the error for a server that would start empty in dir although other contains data.
+// errElsewhere returns the error for a server that would start empty in dir although the other directory has data.
 func errElsewhere(dir, other string) error {
 	return fmt.Errorf("dir: %s has no data, but %s does, so the server would start without those keys: "+
 		"move the files to %[1]s, or delete them", dir, other)

@@ -19,8 +19,8 @@ const nobody = 65534
 // account is a user ID and a group ID.
 type account struct{ user, group int }
 
-// TakeVolume drops root privileges when the server starts as root in the Compose image, and makes sure that it can
-// still write to dir. In all other cases it does nothing.
+// TakeVolume drops root privileges when the server starts as root in the Compose image, and tries to keep the data
+// directory writable. In all other cases it does nothing.
 //
 // The server switches to the user who owns the directory, such as the redis user, so that it can also read certificates
 // and other files that were prepared for that user. A directory owned by root, which is how Docker creates it, is
@@ -50,7 +50,8 @@ func ownerOf(file fs.FileInfo) account {
 	return account{int(stat.Uid), int(stat.Gid)}
 }
 
-// unprivileged returns a with the root user replaced by "nobody", and the root group replaced by the user's ID.
+// unprivileged returns the account with the root user replaced by "nobody", and the root group replaced by the user's
+// ID.
 func (a account) unprivileged() account {
 	user := cmp.Or(a.user, nobody)
 	return account{user, cmp.Or(a.group, user)}
