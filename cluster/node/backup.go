@@ -127,7 +127,7 @@ func (s *backupStatus) importState() string {
 	return "none"
 }
 
-// state returns the most recently reported state.
+// state returns the most recently reported state of backups and the restore, with the configured backup period.
 func (s *backupStatus) state() (state findings.Backups) {
 	reported, settings := s.scheduled.Load(), &s.node.Config().Backup
 	if reported != nil {
@@ -180,8 +180,9 @@ func (n *Node) ShowRestore(r findings.Restore) {
 	}
 }
 
-// discardRestored deletes a backup's users or settings file, which the next startup would otherwise apply again. Call
-// it from a fileTask, once the server's own files hold the current values.
+// discardRestored deletes a standalone server's restored users, restored settings or write fence marker, depending on
+// suffix. The next startup would otherwise apply that file again. Call it from a fileTask, once the server's own files
+// hold the current values.
 func (n *Node) discardRestored(suffix string) error {
 	if n.ports.Disk == nil || n.Clustered() {
 		return nil

@@ -17,13 +17,13 @@ import (
 
 // clusterPosition is a waiter's position among the waiters of all nodes.
 type clusterPosition struct {
-	hints  *blockedHints // nil if only this node has waiters for the log
+	hints  *blockedHints // nil if the waiter is not advertised to other nodes
 	ticket clienthints.Ticket
 
 	yields   bool               // the last Offer had an element for this client, but left it to others
 	yieldsTo clienthints.Ticket // the oldest of those clients
 	since    time.Duration      // when this client started yielding to yieldsTo
-	overdue  bool               // timed out while yielding; it must not get nil for a key that has elements
+	overdue  bool               // its timeout has expired; see waiter.timeOut
 }
 
 // fair reports whether cluster-wide fairness applies, because other nodes may have waiters for the same keys.
@@ -84,8 +84,8 @@ func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 	return false
 }
 
-// yield reports whether w must leave a key's elements to older clients on other nodes. before is the number of older
-// clients on this node.
+// yield reports whether w must leave a key's elements to older clients on other nodes. The argument before is the
+// number of older clients on this node.
 func (s *poppers) yield(w *waiter, key, before int) bool {
 	ahead, oldest := w.remoteAhead(key)
 	if ahead == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-ahead)/(before+1) >= w.call.Pops() {
@@ -112,12 +112,13 @@ func (s *poppers) beginYields() (yielded []*waiter) {
 	yielded, s.yielding = s.yielding, nil
 	for _, w := range yielded {
 		w.yields = false
-		s.review(w) // even if it has left, so that the clients behind it are considered
+		s.review(w) // even if w has stopped waiting, so that the clients behind it are considered
 	}
 	return yielded
 }
 
-// endYields runs after that Offer. It times out the overdue clients that are no longer yielding.
+// endYields runs after an Offer, with the result of beginYields. It times out the overdue clients that are no longer
+// yielding.
 func endYields(yielded []*waiter) {
 	for _, w := range yielded {
 		if w.yields {
@@ -140,8 +141,8 @@ func (w *waiter) timeOut() {
 }
 
 // blockedHints exchanges information about blocked clients with the other nodes of a replicated cluster (see
-// clienthints.Board). Hints bypass the log, so losing one may cause unfairness, but never loses an element. It is owned
-// by the node's only shard actor.
+// clienthints.Board). Hints bypass the log, so losing one may cause unfairness, but never loses an element. The node's
+// only shard actor owns the blockedHints.
 type blockedHints struct {
 	log     *logState
 	queued  atomic.Int32 // number of frames in the actor's mailbox
@@ -203,7 +204,8 @@ func (h *blockedHints) wake() {
 		return
 	}
 	h.ticking = true
-	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick) // aligned with the expiration cycle
+	// Tick at a multiple of Period, to coincide with the key expiration cycle.
+	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick)
 }
 
 func (h *blockedHints) tick() {
@@ -212,7 +214,8 @@ func (h *blockedHints) tick() {
 	h.resume()
 }
 
-// flushSoon announces the board's changes after the current turn, once its minimum interval between flushes has passed.
+// flushSoon schedules a flush, which announces the board's changes to the other nodes. The flush runs after the actor's
+// current message, and at least Board.FlushInterval after the previous flush.
 func (h *blockedHints) flushSoon() {
 	due := h.flushed + h.board.FlushInterval()
 	if h.due != 0 && h.due <= due {
