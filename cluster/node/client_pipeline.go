@@ -14,8 +14,8 @@ import (
 // atomicRound preserves the order of a pipeline on a standalone server. Redis runs SET a 1 and SET b 2 in sequence, so
 // no client can read the new b and then the old a. In Duva, the two keys may belong to different shard actors, which
 // run in parallel. We therefore make all batches of such a round (the commands taken from one client at a time) take
-// effect at the same instant: actor.Book queues ("books") them on all their actors at once, ahead of any turn that
-// starts later.
+// effect at the same instant: actor.Book queues ("books") them on all their actors at once, and each actor runs its
+// batch before it handles another message.
 //
 // The client posts its requests as usual. The first actor to receive one either books all of them or refuses. That
 // decision depends on state that only changes while a Hold has all shard actors, and a Hold runs the booked batches
@@ -32,7 +32,7 @@ type atomicRound struct {
 type atomicPart struct {
 	round    *atomicRound // nil if the request is not part of an atomicRound
 	received bool         // the actor has already received this request once
-	events   bool         // the result of announce
+	events   bool         // the batch has produced keyspace events
 	changes  uint64       // cache.Space.Changes when the batch stopped
 }
 
@@ -204,7 +204,9 @@ func (c *Client) sendPipelinedTxns(w *work) {
 	for i, shard := range w.round.Targets() {
 		ask := w.prepare(i, shard, &c.join)
 		if i > 0 {
-			ask.routes = nil // if it is left out of that entry, it is sent immediately
+			// If this batch is left out of that entry and handed back, the client resends it without waiting for new
+			// routes.
+			ask.routes = nil
 			w.asks[i-1].turn.Then = ask.ordered()
 		}
 	}

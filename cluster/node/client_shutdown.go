@@ -52,8 +52,8 @@ func (c *Client) endWait() {
 	}
 }
 
-// forClient returns the answer to pass to the client. It drops the error with which the other node confirms
-// Client.endWait.
+// forClient returns the answer to pass to the client. If Client.endWait has ended the wait, the other node answers with
+// an UNBLOCKED error, which the client must not see.
 func (m farAnswer) forClient() farAnswer {
 	if m.wait.withdrawn && bytes.HasPrefix(m.answer, []byte("-UNBLOCKED ")) {
 		m.answer = nil

@@ -60,8 +60,8 @@ func joinedOKs(replies []resp.Value, to *resp.Reply) {
 	to.OK()
 }
 
-// joinedLists returns the replyJoin for CLIENT LIST. The reply must already contain this node's lines, starting at
-// from.
+// joinedLists returns the replyJoin for CLIENT LIST. The reply must already contain this node's lines, which start at
+// the given mark.
 func joinedLists(from resp.Mark) func([]resp.Value, *resp.Reply) {
 	return func(replies []resp.Value, to *resp.Reply) {
 		for _, r := range replies {

@@ -13,7 +13,8 @@ import (
 // clientSums holds the statistics of one client, or the totals over all clients.
 type clientSums struct {
 	totals
-	small, smallOfStrangers                 int64 // see Client.small
+	// Client.small, for authenticated and unauthenticated clients respectively.
+	small, smallOfStrangers                 int64
 	blocked, subscribers, watching, watched int
 }
 
@@ -52,7 +53,7 @@ func (c *Client) sums() clientSums {
 // every tick.
 type changedClients struct {
 	mu         sync.Mutex
-	ids, spare []int64 // only the node actor uses spare
+	ids, spare []int64 // spare is the previous ids, kept for reuse; only the node actor uses it
 }
 
 // noteChange marks the client for recounting. It is safe for concurrent use.

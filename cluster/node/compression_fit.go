@@ -49,7 +49,8 @@ func (a *shardActor) wantsFitting() bool {
 	return f.runs.Load()
 }
 
-// recovers reports whether the actor is loading keys from a file, or replaying entries that predate this process.
+// recovers reports whether the actor is loading an RDB file or a snapshot, or replaying entries that predate this
+// process.
 func (a *shardActor) recovers() bool {
 	start := 1000 * (a.node.nodeActor.began + 1)
 	for _, s := range a.ownLogs {
@@ -71,7 +72,8 @@ func (a *trainerActor) continueFitting(swept bool) bool {
 	switch {
 	case !f.runs.Load():
 		return false
-	case tight && (!f.trained || gained): // an earlier round's sample may have missed the newest keys
+	// Train again as long as it helps, because an earlier round's sample may have missed the newest keys.
+	case tight && (!f.trained || gained):
 		f.trained, f.saved = true, c.saved.Load()
 		a.visit(0)
 		return true

@@ -55,8 +55,8 @@ var indexStore = definitionStore[*indexset.Set]{
 	decode: func(_ *Node, file []byte) (*indexset.Set, error) { return indexset.ParseFile(file) },
 }
 
-// change is like apply, but runs asynchronously, because the node actor must not block on the disk. It calls done with
-// the result.
+// change is like apply, but calls done with the result. If there is a log, it runs asynchronously, because the node
+// actor must not block on the disk.
 func (s *definitionStore[T]) change(n *Node, change func(T) (T, error), done func(error)) {
 	if !n.journaled() {
 		done(s.apply(n, change))

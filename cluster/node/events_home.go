@@ -33,8 +33,8 @@ func (h *homeListeners) start(a *nodeActor) {
 	h.feed = homeevents.New(h)
 }
 
-// mayAsk reports whether the node may fetch the home shard's events from other nodes. A node of a replicated cluster
-// does not until its own shard has split, because it gets all events from its own log.
+// mayAsk reports whether the node may fetch the home shard's events from other nodes. A replicated node has no need to,
+// because it gets all events from its own log until its shard splits.
 func (h *homeListeners) mayAsk() bool {
 	n := h.actor.node
 	return h.wanted.Load() && n.layout.HasHome() && !n.Replicated() && h.actor.broadcaster.audience.Member
@@ -66,16 +66,18 @@ func (h *homeListeners) configure(wanted bool) {
 		h.inOrder(h.reset)
 		return
 	}
-	// On a follower that is still loading, the next entries may be a replay.
+	// Don't start on a follower that is still loading, because its next entries may be a replay of old events.
 	if s.Index() > 0 && (s.Leads() || !routes.Loading) {
 		h.begin(s, s.Index(), true, (*homeevents.Feed).Continue)
 	}
 	h.inOrder(h.ask)
 }
 
-// begin starts passing the events after index to the feed. It does nothing unless events are enabled, and s is the home
-// shard's log and does not publish its events yet. report is Feed.Begin or Feed.Continue, and blank means that there
-// were no earlier events. The caller of begin and of the next four methods must hold the log's actor.
+// begin starts passing the events after index to the feed. report is Feed.Begin or Feed.Continue, and blank means that
+// there were no earlier events. It does nothing if events are disabled, if s is not the home shard's log, or if the
+// events of s are already being published.
+//
+// The caller of begin and of the next four methods must hold the log's actor.
 func (h *homeListeners) begin(s *logState, index uint64, blank bool,
 	report func(*homeevents.Feed, homeevents.Position, bool)) {
 	layout := h.actor.node.layout

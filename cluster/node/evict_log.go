@@ -11,8 +11,8 @@ import (
 )
 
 // On a node with a log, evictions are commands in that log. Before the leader closes an entry, it compares the pending
-// writes with the remaining room, and prepends enough evictions to cover the difference. Writes that do not fit have to
-// wait (see commit.Pipeline.Allow).
+// writes with the room (the memory that the log may still use), and prepends enough evictions to cover the
+// difference. Writes that do not fit have to wait (see commit.Pipeline.Allow).
 //
 // On a standalone node, the room depends on its own memory usage. In a cluster, a shard's room depends on the quotas of
 // all nodes that hold it (see package quota).
@@ -26,7 +26,7 @@ type logMemory struct {
 
 	// The remaining fields are only used in a cluster.
 	grants    []quota.Grant
-	cold      cache.Coldness // as measured by the leader
+	cold      cache.Coldness // how suitable the shard's keys are for eviction, as measured by the leader
 	policyDue time.Duration  // see awaitsPolicy; 0 while the nodes agree
 	published shardFigures
 }
@@ -34,8 +34,8 @@ type logMemory struct {
 // excess tracks a node that is well above maxmemory while it compresses values or frees deleted ones. The node evicts
 // nothing during that time, which can last for seconds after the limit was lowered.
 type excess struct {
-	limit int64 // quota.Room.Limit, or 0 if there is no excess
-	start int64 // free memory minus the log's growth, when the excess over this limit began
+	limit int64 // the limit that is exceeded (quota.Room.Limit), or 0 if there is no excess
+	start int64 // the value of free-grown (see share) when the excess began
 }
 
 // share returns how many bytes one log's writes may use now. In total, they get half of the memory that the node frees,
@@ -47,13 +47,13 @@ func (e *excess) share(limit, free, grown int64) int64 {
 	return (free - grown - e.start) / 2
 }
 
-// proposedText limits the total length of the key names that one entry evicts. The number of keys is limited to
-// proposedItems, plus two for each write.
+// proposedText is the total length of key names at which we stop adding evictions to an entry. We also stop at
+// proposedItems keys, plus two for each write.
 const proposedText = 256 << 10
 
 // allow updates a log's write allowance, and puts the evictions that its next entry needs ahead of the writes. free is
-// this node's remaining memory. The callback choose(bytes, items) selects at most that many keys for eviction, aiming
-// to free that many bytes, and returns their total size.
+// this node's remaining memory. The callback choose selects keys for eviction until it reaches the given number of
+// bytes or items, and returns their total size.
 func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
 	if room != quota.Unlimited {
 		room.Slack = a.node.slackOfLog(room.Limit)
@@ -107,12 +107,13 @@ func (l *shardLog) Prepare() {
 		minFree = min(minFree, g.Report.Free)
 	}
 	s.NoteFreeMemory(minFree)
-	// Nothing is evicted while memory is being freed, so the nodes' reserves may take seconds to recover.
+	// Nothing is evicted while memory is being freed, which may take seconds. Meanwhile, let writes use the memory that
+	// the nodes normally keep in reserve.
 	if a.node.memory.freeing() {
 		room = room.WithReserves(s.grants, s.Ledger.Grown(), a.node.slackOfLog(room.Limit))
 	}
 	if room != quota.Unlimited && a.node.Replicated() {
-		room.Floor = 1 // there is no other shard to evict from
+		room.Floor = 1 // any key may be evicted, because there is no other shard with colder keys
 		if a.awaitsPolicy(s) {
 			room.Floor = quota.Never
 		}
@@ -148,7 +149,8 @@ func (a *shardActor) awaitsPolicy(s *logState) bool {
 	return now < s.policyDue
 }
 
-// roomOf returns a shard's room, and this node's free memory, which is more recent than the node's own quota.
+// roomOf returns a shard's room under the nodes' quotas, and this node's current free memory, which may have changed
+// since the node's last report.
 func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
 	room, free = quota.Unlimited, quota.Unlimited.Credit
 	if len(s.grants) == 0 && a.limits.bytes == 0 {
@@ -212,13 +214,14 @@ func (a *shardActor) readReports() {
 			if h.Limit != 0 {
 				s.grants = append(s.grants, s.Ledger.Grant(h.Report, row))
 			}
-			// Entries that this replica has not applied yet may already have made room for a large write.
+			// Ignore the demand of a large write if the report is ahead of this replica. The entries that the replica
+			// has not applied yet may already have made room for it.
 			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
 			if row.Leads && !own && !s.Leads() && !early {
 				s.cold, s.Target, s.TargetArgBytes = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
 			}
 		}
-		a.awaitsPolicy(s) // start its timeout even if there are no writes
+		a.awaitsPolicy(s) // start policyTimeout even if there are no writes
 		if !led {
 			s.cold, s.Target, s.TargetArgBytes = 0, s.Ledger.Grown(), 0
 		}
@@ -295,7 +298,8 @@ func (j *journal) Prepare() {
 		room.Reach = limit
 	}
 	if n.memory.evictable() {
-		j.NoteFreeMemory(free) // a large write may need more than compression can free in a few seconds
+		// Keep a large write from timing out while compression is still freeing memory for it.
+		j.NoteFreeMemory(free)
 	}
 	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
 		if n.pauses.still() || n.askCrowded() {
@@ -306,7 +310,8 @@ func (j *journal) Prepare() {
 				a.measureAll()
 			}
 		}
-		for range 2 * len(n.shards) { // an actor that runs out of cold keys updates its coldness
+		// Allow two attempts per actor, because one that runs out of cold keys may only update its coldness.
+		for range 2 * len(n.shards) {
 			a := n.coldestOf(n.owners)
 			if a == nil || freed >= bytes || len(j.evictions.items) >= items {
 				break

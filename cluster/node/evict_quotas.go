@@ -11,9 +11,9 @@ import (
 	"duva/config"
 )
 
-// quotaActor keeps a cluster member within its maxmemory. Only a shard's leader admits writes and evicts keys, so a
-// follower cannot free memory on its own, and would otherwise grow without bound. This actor therefore divides the
-// node's free memory among its shards, and reports the resulting quotas to the other members (see package quota).
+// quotaActor keeps a cluster member within its maxmemory. A follower has to apply whatever its leader commits and
+// cannot evict keys on its own, so it could grow without bound. This actor therefore divides the node's free memory
+// among its shards, and reports the resulting quotas to the other members (see package quota).
 //
 // It never holds a shard actor, so one busy shard cannot delay the others. Instead, the shard actors publish their
 // figures in shardFigures, and read the reports from heard. The actor is idle while no member has a maxmemory.
@@ -46,7 +46,7 @@ type quotaMessage interface{ toQuotas() }
 
 type (
 	reportDue    struct{ early bool }
-	urgentReport struct{} // this node has writes waiting for room, is over its limit, or has a new limit
+	urgentReport struct{} // see reportUrgently; sent, for example, when writes are waiting for room
 )
 
 func (heardReport) toQuotas()  {}
@@ -55,7 +55,7 @@ func (urgentReport) toQuotas() {}
 
 const (
 	reportPeriod = 100 * time.Millisecond
-	minReportGap = 4 * time.Millisecond // minimum time between two reports
+	minReportGap = 4 * time.Millisecond // minimum time from one report to an early one
 	// reportTTL is how long a report stays valid, and so how long a silent node can keep a shard from growing.
 	reportTTL    = time.Second
 	quotaMailbox = 1024

@@ -20,7 +20,7 @@ import (
 //	readLister --+--> readRelay ---------------------------> readRelay --+--> readLister
 
 const (
-	mostHeardLists = 64                   // lists queued for an actor beyond this are dropped
+	mostHeardLists = 64                   // lists of reads queued for an actor beyond this are dropped
 	gatherTime     = 5 * time.Millisecond // how long a period's first list waits for the other actors' lists
 	ledPart        = 3                    // a node usually leads 1/3 of its replicas, and only those get reads
 )
@@ -146,8 +146,8 @@ func (r *readRelay) Receive(m relayMessage) {
 	}
 }
 
-// byPeer returns, for each peer, the reads of the shards that it holds. It interleaves the lists, because the hottest
-// keys tend to come first in each, and a slow link only carries the beginning of the result.
+// byPeer returns, for each peer, the reads of the shards that it holds. In a sharded cluster it interleaves the lists,
+// because the hottest keys tend to come first in each, and a slow link only carries the beginning of the result.
 func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
 	layout, links, result := r.node.layout, r.node.ports.Hints, map[clienthints.NodeID][]byte{}
 	if r.node.Replicated() {

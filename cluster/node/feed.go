@@ -99,8 +99,9 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 	return true
 }
 
-// afterAcknowledged waits until this standalone or replicated node has every write and definition that any node has
-// acknowledged, regardless of the reads setting. It then runs the callback with the tokens of all actors held.
+// afterAcknowledged waits until this standalone or replicated node has every write that any node has acknowledged,
+// regardless of the reads setting. It also tries to fetch the latest definitions (see PrepareBackup). It then runs the
+// callback, with an error if it could not confirm the writes, and with the tokens of all actors held.
 func (n *Node) afterAcknowledged(then func(error)) {
 	if !n.Replicated() {
 		n.holdAll(0, func() { then(nil) })

@@ -18,7 +18,7 @@ import (
 // Sync is what a client has requested with REPLCONF and SYNC or PSYNC. The client's driver, the code that serves its
 // connection, carries out the request.
 type Sync struct {
-	Asked     bool // the session has ended; for SYNC, the driver sends the RDB file and closes the connection
+	Asked     bool // SYNC or PSYNC was accepted, so the session has ended and the driver takes over
 	Marked    bool // the client accepts an EOF marker instead of a length prefix
 	Functions bool // the client wants only functions, no keys
 	Follows   bool // the command was PSYNC; see Client.ResumeFeed
@@ -140,7 +140,7 @@ func (c *Client) asReplica() *feed.Replica {
 // handshake holds what a replica's REPLCONF commands reveal about its version. An old server cannot load newer data,
 // such as hash field TTLs. Redis does not report its version, so we infer it from the capabilities.
 type handshake struct {
-	psync2     bool  // sent by every Redis and Valkey, but not by most tools
+	psync2     bool  // sent by Redis 4.0 and later and by Valkey, but not by most tools
 	rdbChannel bool  // sent by Redis 8.0 and later, unless repl-rdb-channel is off
 	major      int64 // major version; only sent by Valkey 8.0 and later
 }

@@ -52,8 +52,8 @@ type fenceChange struct {
 	done    func(error) // sends the reply
 }
 
-// completeFence replies to CONFIG SET min-replicas-to-write once the writes in flight have finished. In a replicated
-// cluster, it waits for all nodes.
+// completeFence persists a change of min-replicas-to-write, and then replies to CONFIG SET. If the new value blocks
+// writes, it first waits for those in flight. In a replicated cluster, it also waits for the other nodes.
 func (c *Client) completeFence(call *cache.Call) {
 	f := &fenceChange{node: c.node, done: c.laterOK("ERR min-replicas-to-write is set on this node, but ")}
 	f.fenced = c.node.Config().RefusesWrites()
@@ -105,8 +105,8 @@ func (f *fenceChange) store(done func(error)) {
 	}
 }
 
-// unlessDiskless returns err, unless the server persists nothing. Such a server's dir may well be read-only, so the
-// error is only logged.
+// unlessDiskless returns err, unless the server persists nothing. Such a server's data directory may well be read-only,
+// so the error is only logged.
 func (f *fenceChange) unlessDiskless(err error) error {
 	n := f.node
 	if err == nil || n.HasLog() || len(n.Config().Save) > 0 {

@@ -24,8 +24,8 @@ type pipelinedLine interface {
 const answerPieceBytes = 72 << 10
 
 // forwardInPieces is like Line.Forward, for commands whose replies may be too long for one buffer. The pieces count
-// toward the node's memory until reply has consumed them, so that unread messages and cached scripts are dropped in
-// time.
+// toward the node's memory until the reply callback returns, so that the node can make room for them by dropping cached
+// scripts and slow subscribers.
 func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies int,
 	reply func(answer *pieces.Replies, sent bool, err error)) {
 	pipe, piped := line.(pipelinedLine)
@@ -94,7 +94,8 @@ func (to *forwarder) received(piece []byte, sent bool, err error) {
 	to.client.join.Done()
 }
 
-// resumeForwarder emits the replies received for leg, which has the round's next reply, and requests more if necessary.
+// resumeForwarder is called when the round's next reply must come from leg. It emits the replies received so far, and
+// requests more if necessary.
 func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
 	to := &w.forwarders[slices.Index(w.round.Legs(), leg)]
 	buffer, starved := c.sess.Spill(leg, out)

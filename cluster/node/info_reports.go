@@ -12,13 +12,13 @@ import (
 )
 
 // Monitoring must keep working while a shard actor is busy, for example with a script that runs for several seconds.
-// INFO, /metrics and /readyz therefore never hold the shard actors. They ask each actor for a report, and use its
-// previous report if it does not answer in time.
+// INFO, /metrics and /readyz therefore don't wait to hold all shard actors. They ask each actor for a report, and use
+// its previous report if it does not answer in time.
 
 // Report timing.
 const (
 	reportWait  = 500 * time.Millisecond // an actor that has not answered for this long counts as busy
-	reportAge   = time.Second            // an actor that is not busy refreshes its report at least this often
+	reportAge   = time.Second            // an actor that is not busy refreshes its report once it is this old
 	unreadyTime = 30 * time.Second       // a node is not ready once an actor has been busy for this long
 )
 
@@ -62,8 +62,8 @@ func (q *reportRequest) answered() {
 	}
 }
 
-// requestReports refreshes the shard actors' reports, and calls then exactly once, possibly on an actor. That takes at
-// most reportWait. It may be called from any goroutine, including an actor.
+// requestReports refreshes the shard actors' reports, and runs the callback exactly once, possibly on an actor. That
+// takes at most reportWait. It may be called from any goroutine, including an actor.
 func (n *Node) requestReports(then func()) { n.requestOf(n.shards, &reportRequest{then: then}) }
 
 // reportIdle synchronously refreshes the counters of the idle shard actors, if the requested INFO sections need them.

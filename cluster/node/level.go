@@ -31,7 +31,7 @@ func LevelOf(data []byte) int { return entry.HeaderOf(data).Level }
 // auxLevel is the RDB aux field that holds a snapshot's level. It precedes all data.
 const auxLevel = "duva-level"
 
-// termsOf returns the entry header for the level at, with the settings from cfg.
+// termsOf returns the entry header for the given level, with the settings from cfg.
 func termsOf(cfg *config.Config, at int) entry.Header {
 	return entry.Header{
 		Level:   at,

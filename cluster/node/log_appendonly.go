@@ -14,11 +14,11 @@ import (
 	"duva/config"
 )
 
-// CONFIG SET appendonly yes starts a write-ahead log on a running node. The journal actor exists from startup, because
-// the list of tokens cannot change, but it is idle until then. The command holds all actors, and from that instant on,
-// all writes go through the journal. Rounds that were planned earlier are returned to their clients, which resend them
-// to the journal (see bypassesLog). The first snapshot adds the existing keys to the log while clients keep writing.
-// The log is then complete, and the command replies.
+// CONFIG SET appendonly yes starts a write-ahead log on a running standalone node without origins. The journal actor
+// exists from startup, because the list of tokens cannot change, but it is idle until then. The command holds all
+// actors, and from that instant on, all writes go through the journal. Rounds that were planned earlier are returned to
+// their clients, which resend them to the journal (see bypassesLog). The first snapshot adds the existing keys to the
+// log while clients keep writing. The log is then complete, and the command replies.
 
 // BeginLog creates a log for a running node, using the settings in cfg. From then on, the log calls the node just like
 // one that existed at startup. It calls snapshotted, on any goroutine, after each attempt to write its first snapshot.
@@ -159,7 +159,7 @@ func (a *nodeActor) endLog(reply func(error)) {
 	})
 }
 
-// after runs step after pause, with all actors held.
+// after waits for the given pause, and then runs step with all actors held.
 func (e *logEnd) after(pause time.Duration, step func()) {
 	e.node.holdAll(pause, step)
 }

@@ -73,8 +73,8 @@ func (a *shardActor) startLog(s *logState) {
 	}
 	s.Slotless = a.node.beganReplicated()
 	s.Publishes = replicated // every node publishes all keyspace events
-	// With origins, followers forward their writes instead, because only the leader knows which loads a write
-	// overtakes.
+	// With origins, followers forward their writes instead, because only the leader knows which loads from an origin
+	// are made obsolete by a write.
 	s.Submits = replicated && len(ports.Origins) == 0
 	s.start(&a.executor, l)
 	if ports.Hints != nil && replicated {
@@ -127,7 +127,8 @@ func (l *shardLog) HoldAll(f func()) {
 }
 
 func (l *shardLog) Append(term, id uint64, data []byte) bool {
-	routes := l.node.shared.Routes() // a new cluster serves no clients until its nodes have their replicas
+	// Check the routes too, because a new cluster must not serve clients until its nodes have their replicas.
+	routes := l.node.shared.Routes()
 	return routes != nil && routes.Shards[0].Led && l.node.ports.Submitter.Append(term, id, data)
 }
 

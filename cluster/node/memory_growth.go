@@ -16,7 +16,7 @@ func budgetAt(n *Node, keys int64) (bound, spare cache.Mebibytes) {
 	return sheet.Budget()
 }
 
-// boundGrowth sets script.Store.Bound and script.Store.Spare.
+// boundGrowth installs the callbacks from which scripts get their memory budget (see budgetAt).
 func (n *Node) boundGrowth() {
 	m := &n.memory
 	keys := func(s *cache.Space) int64 { return max(m.ofOwners(), int64(s.Used())) }

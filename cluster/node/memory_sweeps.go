@@ -32,7 +32,7 @@ type sweeps struct {
 type sweepBooking struct {
 	client  int64
 	bytes   int64
-	stepped time.Duration // when it last called Book
+	stepped time.Duration // when it last called Book or was given a turn
 }
 
 // sweepMemory implements session.SweepMemory.
@@ -93,7 +93,8 @@ func (m sweepMemory) passTurns() {
 	wakeAll(woken)
 }
 
-// admit gives turns to waiting sweeps until the given number of turns is in use, and returns those sweeps' clients.
+// admit gives turns to waiting sweeps until the given number of turns is in use, not counting stalled sweeps. It
+// returns the clients of the admitted sweeps.
 func (all *sweeps) admit(turns int, now time.Duration) (clients []int64) {
 	all.mu.Lock()
 	defer all.mu.Unlock()

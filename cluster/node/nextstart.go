@@ -53,8 +53,8 @@ func (c *startCheck) poll(n *Node) *nextStart {
 
 // checkNextStart loads the settings and users as a restart would, and compares them with the current ones.
 //
-// It only starts accepting a rotated password if a restart would accept it too, because applications that switch to it
-// would otherwise be locked out by the restart. It never withdraws a password once accepted, since applications may
+// It also starts accepting a rotated password, unless it finds that a restart would reject that password and so lock
+// out the applications that had switched to it. It never withdraws a password once accepted, since applications may
 // already be using it.
 func checkNextStart(n *Node) {
 	w, present := &n.nodeActor.watched, n.Users()
