@@ -20,19 +20,19 @@ import (
 // Each writeQueue and each backlog has at most one store in flight. The breaker limits probes, and maxChecks limits
 // health checks.
 type originActor struct {
-	engine  *Engine
-	ref     actor.Ref[originMessage]
-	cfg     *config.Origin
-	id      int // the origin's ID; see Engine
-	port    origin.Origin
-	breaker origin.Breaker
-	waiting []*loadedKey // loads that have not been sent to the origin yet
-	size    int64        // estimated size of the next loaded value; see measure
-	again   bool         // a beginAgain message is scheduled
-	stores  []*storeRequest
-	lastErr error // the most recent error that indicated an outage
-	guessed bool  // already warned that the expires_at column is used as the TTL without being configured
-	partial bool  // already warned that a value is missing rows or columns
+	engine         *Engine
+	ref            actor.Ref[originMessage]
+	cfg            *config.Origin
+	id             int // the origin's ID; see Engine
+	port           origin.Origin
+	breaker        origin.Breaker
+	waiting        []*loadedKey // loads that have not been sent to the origin yet
+	size           int64        // estimated size of the next loaded value; see measure
+	beginScheduled bool         // a beginAgain message is scheduled
+	stores         []*storeRequest
+	lastErr        error // the most recent error that indicated an outage
+	warnedExpires  bool  // already warned that the expires_at column is used as the TTL without being configured
+	warnedPartial  bool  // already warned that a value is missing rows or columns
 
 	fresh     freshnessState
 	relisting relisting
@@ -130,7 +130,7 @@ func (a *originActor) Receive(m originMessage) {
 		m.asked = now
 		a.waiting = append(a.waiting, m.loadedKey)
 	case beginAgain:
-		a.again = false
+		a.beginScheduled = false
 	case endedLoad:
 		a.measure(m.loadedKey)
 		a.count(m, now)
@@ -197,14 +197,14 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	if ttl := m.found.TTL; ttl > 0 && (a.briefest == 0 || ttl < a.briefest) {
 		a.briefest = ttl
 	}
-	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.guessed {
-		a.guessed = true
+	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.warnedExpires {
+		a.warnedExpires = true
 		a.engine.logger.Warn("using the expires_at column as the key's TTL, so expired rows count as missing and only "+
 			"writes with a TTL update it; add `expires expires_at` to the origin setting to confirm this, or `expires "+
 			"no` to turn it off", "pattern", a.cfg.Pattern)
 	}
-	if reason := m.found.Warning; reason != "" && !a.partial {
-		a.partial = true
+	if reason := m.found.Warning; reason != "" && !a.warnedPartial {
+		a.warnedPartial = true
 		a.engine.logger.Warn("an origin returns incomplete values", "pattern", a.cfg.Pattern, "reason", reason)
 	}
 	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {

@@ -194,8 +194,8 @@ func (a *originActor) staleUntil() cache.Millis {
 func (a *originActor) noteCached(key []byte, deadline cache.Millis) {
 	if a.example.Load() == nil {
 		name := append([]byte{}, key...)
-		stars, _ := origin.NewPattern(a.cfg.Pattern).Match(nil, name)
-		a.example.Store(&origin.Key{Name: name, Stars: stars})
+		wildcards, _ := origin.NewPattern(a.cfg.Pattern).Match(nil, name)
+		a.example.Store(&origin.Key{Name: name, Stars: wildcards})
 	}
 	deadline = cmp.Or(deadline, math.MaxInt64)
 	for until := a.cachedUntil.Load(); until < deadline && !a.cachedUntil.CompareAndSwap(until, deadline); {

@@ -123,9 +123,9 @@ func (bs *backlogs) recorder() cache.Recorder {
 
 // originOf returns a key's origin if it has `write behind`, or nil otherwise.
 func (bs *backlogs) originOf(key []byte) *preambleOrigin {
-	var stars [9][]byte
+	var wildcards [9][]byte
 	for i := range bs.origins {
-		if _, ok := bs.origins[i].Match(stars[:0], key); ok {
+		if _, ok := bs.origins[i].Match(wildcards[:0], key); ok {
 			if !bs.origins[i].behind {
 				return nil
 			}

@@ -47,8 +47,8 @@ func (a *originActor) awaitsBudget(now time.Duration) bool {
 		a.failed.Add(1)
 		a.answer(m)
 	}
-	if len(a.waiting) > 0 && !a.again {
-		a.again = true
+	if len(a.waiting) > 0 && !a.beginScheduled {
+		a.beginScheduled = true
 		actor.After(a.engine.sys, budgetPause, a.ref, originMessage(beginAgain{}))
 	}
 	return true

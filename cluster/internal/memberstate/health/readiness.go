@@ -24,7 +24,7 @@ type Readiness struct {
 	Replicated bool // the replicated setting
 	InMemory   bool // the storage setting is memory
 
-	once      bool          // the node has been ready at some point in this run
+	wasReady  bool          // the node has been ready at some point in this run
 	led       time.Duration // when this node last knew the leader of any shard
 	loaded    bool          // the replicas that the node started with have applied their logs
 	startEnds time.Duration // the deadline for AwaitsOwnShards
@@ -62,9 +62,9 @@ func (r *Readiness) Obstacle(f *Facts) string {
 	if why := f.outside(); why != "" {
 		return why
 	}
-	if !r.once {
+	if !r.wasReady {
 		why := r.unprepared(f)
-		r.once = why == ""
+		r.wasReady = why == ""
 		return why
 	}
 	if f.Now-r.led > leaderlessTime {

@@ -35,7 +35,7 @@ func TestANodeInMemoryNeedsAllCopiesOnlyToBecomeReady(t *testing.T) {
 
 func TestAShardedNodeIsUnreadyWhileAVoterIsBehind(t *testing.T) {
 	for voter, want := range map[bool]string{true: "the copy of shard 0 lacks the last 9 entries", false: ""} {
-		n, r := groupstest.NewNode(1), Readiness{once: true}
+		n, r := groupstest.NewNode(1), Readiness{wasReady: true}
 		report := n.Follow(groups.Of(0))
 		report.Config.Members[0].Voter, report.Progress.Goal = voter, 9
 		r.Watch(n.Facts(), 0)

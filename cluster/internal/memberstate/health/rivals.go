@@ -24,9 +24,9 @@ const (
 // belongs to a different one; see clusterjoin.Rivalry. A node with a log never joins another cluster on its own, so
 // nothing else would notice that a deployment's servers have formed several clusters.
 type RivalSearch struct {
-	next     time.Duration
-	fellows  []string // addresses in join that are known to be in this cluster; they aren't asked again
-	superior string   // see Superior
+	next        time.Duration
+	sameCluster []string // addresses in join that are known to be in this cluster; they aren't asked again
+	superior    string   // see Superior
 }
 
 // Superior returns the address of a node that clients should use instead of this one, or "".
@@ -42,7 +42,7 @@ func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nod
 	s.next = f.Now + calmSearch
 	for _, address := range sliceutil.Map(targets, config.PeerAddress) {
 		isMember := slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool { return m.Peer == address })
-		if !isMember && !slices.Contains(s.fellows, address) && !vacated {
+		if !isMember && !slices.Contains(s.sameCluster, address) && !vacated {
 			nodes = append(nodes, peer.Address{Peer: address})
 		}
 	}
@@ -70,7 +70,7 @@ func (s *RivalSearch) Judge(f clusterjoin.Facts, targets []string, answers []clu
 			found.Refusing = append(found.Refusing, findings.Node{Address: targets[i], Fault: refusal.Text})
 		}
 		if c.Err == nil && c.From.Repl == f.Self.Repl {
-			s.fellows = append(s.fellows, c.Peer)
+			s.sameCluster = append(s.sameCluster, c.Peer)
 		}
 	}
 	if f.Now < calmSearch || len(found.Separate)+len(found.Strangers)+len(found.Refusing) > 0 {

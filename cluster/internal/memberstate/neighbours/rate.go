@@ -36,8 +36,8 @@ type round struct {
 	large bool
 	// joining is set while this node joins a large cluster and has no topology yet. It already sends fewer pulses, but
 	// doesn't mark them as slow, because it doesn't know the cluster's feature level.
-	joins bool
-	slow  slowRound
+	joining bool
+	slow    slowRound
 }
 
 // slowRound is the part of a round that concerns slow pulses.
@@ -56,9 +56,9 @@ type ledTerm struct {
 
 // rate decides how often one neighbour gets a pulse.
 type rate struct {
-	near   uint64 // the last round in which one of the two nodes was the other's follower
-	shares uint64 // the last round in which both nodes held the same shard
-	slowOn uint64 // the connection (see Neighbour.links) that carried the last pulse, if that was slow; otherwise 0
+	near     uint64 // the last round in which one of the two nodes was the other's follower
+	shares   uint64 // the last round in which both nodes held the same shard
+	slowLink uint64 // the connection (see Neighbour.links) that carried the last pulse, if that was slow; otherwise 0
 }
 
 // BeginRound prepares a round of pulses. ttl is the node's ttl setting, and beats is the number of beats since startup.
@@ -74,7 +74,7 @@ func (t *Table) BeginRound(f groups.Facts, ttl time.Duration, beats int) (sharer
 	// frequent heartbeats.
 	maySlow := f.Topology.Level >= level.ManyMembers && len(f.Topology.Shards) > 1 && ttl >= 3*slowPeriod
 	r.large = maySlow && len(f.Topology.Members) >= largeCluster
-	r.joins = f.Topology.Version == 0 && len(t.kept) > level.FewMembers
+	r.joining = f.Topology.Version == 0 && len(t.kept) > level.FewMembers
 	if !r.sparse() {
 		return nil, false
 	}
@@ -82,7 +82,7 @@ func (t *Table) BeginRound(f groups.Facts, ttl time.Duration, beats int) (sharer
 	return t.markPartners(f), true
 }
 
-func (r *round) sparse() bool { return r.large || r.joins }
+func (r *round) sparse() bool { return r.large || r.joining }
 
 func (r *round) noteReplicas(reports groups.Reports) {
 	r.led, r.offset = r.led[:0], 0
@@ -176,11 +176,11 @@ func claimFor(leader *replica.Report, to raft.NodeID) groups.Claim {
 // members.
 func (r *round) dueFor(n *Neighbour) (due, slow, full bool) {
 	if !r.sparse() || n.rate.near == r.number {
-		n.rate.slowOn = 0
+		n.rate.slowLink = 0
 		return true, false, r.full
 	}
-	first := n.rate.slowOn != n.links
-	n.rate.slowOn = n.links
+	first := n.rate.slowLink != n.links
+	n.rate.slowLink = n.links
 	return r.slow.due || first, r.large, r.slow.full || first
 }
 

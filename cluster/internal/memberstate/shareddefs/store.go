@@ -19,7 +19,7 @@ type Store struct {
 type file struct {
 	version raft.Index // the version that the file contains
 	writing bool
-	again   time.Duration // the earliest time to retry after an error
+	retryAt time.Duration // the earliest time to retry after an error
 }
 
 // writePause is the delay after a failed write.
@@ -41,7 +41,7 @@ func (s *Store) Learn(k Kind, next topology.Texts) (before topology.Texts, newer
 // WriteDue reports whether a kind's file should be written now.
 func (s *Store) WriteDue(k Kind, now time.Duration) bool {
 	f := &s.files[k]
-	return s.latest[k].Version > f.version && !f.writing && now >= f.again
+	return s.latest[k].Version > f.version && !f.writing && now >= f.retryAt
 }
 
 // WriteBegun records that a file is being written. Written or WriteFailed must follow.
@@ -53,7 +53,7 @@ func (s *Store) Written(k Kind, version raft.Index) { s.files[k] = file{version:
 // WriteFailed records that a file could not be written.
 func (s *Store) WriteFailed(k Kind, now time.Duration) {
 	s.files[k].writing = false
-	s.files[k].again = now + writePause
+	s.files[k].retryAt = now + writePause
 }
 
 // Writing reports whether a kind's file is being written.

@@ -36,10 +36,10 @@ type Sealer struct {
 type Attempt struct {
 	Shard int
 
-	open bool          // answers or an outcome are still pending
-	next time.Duration // the earliest time for the next Begin
-	told time.Duration // when the other members were last told why it waits, or when the attempt began
-	why  string
+	open        bool          // answers or an outcome are still pending
+	next        time.Duration // the earliest time for the next Begin
+	announcedAt time.Duration // when the other members were last told why it waits, or when the attempt began
+	why         string
 }
 
 // Attempts returns an attempt for each shard that this node has to seal, and drops all others.
@@ -51,7 +51,7 @@ func (s *Sealer) Attempts(f groups.Facts) (all []*Attempt) {
 			continue
 		}
 		if s.attempts[shard] == nil {
-			s.attempts[shard] = &Attempt{Shard: shard, told: f.Now}
+			s.attempts[shard] = &Attempt{Shard: shard, announcedAt: f.Now}
 		}
 		all = append(all, s.attempts[shard])
 	}
@@ -124,10 +124,10 @@ func Backlogged(f groups.Facts, g raft.Group) bool {
 // announcePeriod, to be sent to the other members. Otherwise it returns "".
 func (s *Sealer) Announce(f groups.Facts, at *Attempt) string {
 	s.NoteWait(f, at.Shard, at.why)
-	if at.why == "" || f.Now < at.told+announcePeriod {
+	if at.why == "" || f.Now < at.announcedAt+announcePeriod {
 		return ""
 	}
-	at.told = f.Now
+	at.announcedAt = f.Now
 	return at.why
 }
 
