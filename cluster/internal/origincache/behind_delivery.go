@@ -19,15 +19,15 @@ import (
 // origin) at a time, and it tells the other replicas which writes have arrived by adding a record to the log (see
 // recordCommand).
 type delivery struct {
-	sender  *origin.Sender
-	to      *originActor
-	arrived uint64         // number of the last write that reached the origin; the next record replicates it
-	refusal *origin.Report // the origin's refusal of the writes right after arrived, or nil
-	reports bool           // a record is in flight in the log
-	failure error          // the last store's error, or nil if it succeeded
-	later   bool           // delivery is paused, for example after a failed store
-	rows    returnedRows   // rows that differ from what was written
-	missed  bool           // already warned that the origin is no longer configured
+	sender         *origin.Sender
+	to             *originActor
+	arrived        uint64         // number of the last write that reached the origin; the next record replicates it
+	refusal        *origin.Report // the origin's refusal of the writes right after arrived, or nil
+	recordInFlight bool           // a record is in flight in the log
+	failure        error          // the last store's error, or nil if it succeeded
+	paused         bool           // delivery is paused, for example after a failed store
+	rows           returnedRows   // rows that differ from what was written
+	warned         bool           // already warned that the origin is no longer configured
 
 	attempts idempotency.History
 	refused  bool // the origin refused a write, so no earlier leader can have sent the writes after it
@@ -54,7 +54,7 @@ func (l *Log) Deliver() {
 			continue
 		}
 		l.logResults(b)
-		if b.later || b.refusal != nil || b.dropping {
+		if b.paused || b.refusal != nil || b.dropping {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(l.engine.now()); ok {
@@ -116,8 +116,8 @@ func (l *Log) beginDelivery(b *backlog) bool {
 		}
 		return true
 	}
-	if b.Len() > 0 && !b.missed {
-		b.missed = true
+	if b.Len() > 0 && !b.warned {
+		b.warned = true
 		l.engine.logger.Warn("found queued writes for an origin that is no longer configured; they will be sent once "+
 			"you restore its origin setting", "pattern", b.pattern, "writes", b.Len())
 	}
@@ -135,8 +135,8 @@ func (l *Log) continueDelivery(b *backlog, sender *origin.Sender, step func()) {
 // deliverLater pauses a backlog's delivery for the given time.
 func (l *Log) deliverLater(b *backlog, pause time.Duration) {
 	sender := b.sender
-	b.later = true
-	l.port.After(pause, func() { l.continueDelivery(b, sender, func() { b.later = false }) })
+	b.paused = true
+	l.port.After(pause, func() { l.continueDelivery(b, sender, func() { b.paused = false }) })
 }
 
 // delivered handles the end of a store.
@@ -171,23 +171,23 @@ func (l *Log) delivered(b *backlog, m *storeRequest) {
 // logResults replicates the outcome of stores through the log, unless delivery is paused or an earlier record is still
 // in flight. It logs a refusal only after it has logged the arrival of all earlier writes.
 func (l *Log) logResults(b *backlog) {
-	sender, refuses := b.sender, b.arrived <= b.Stored
-	if b.reports || b.later || refuses && b.refusal == nil {
+	sender, arrivalsLogged := b.sender, b.arrived <= b.Stored
+	if b.recordInFlight || b.paused || arrivalsLogged && b.refusal == nil {
 		return
 	}
-	b.reports = true
+	b.recordInFlight = true
 	ended := func(ran bool) {
 		l.continueDelivery(b, sender, func() {
-			if b.reports = false; !ran {
+			if b.recordInFlight = false; !ran {
 				l.deliverLater(b, storePause)
-			} else if refuses {
+			} else if arrivalsLogged {
 				b.refusal = nil
 				sender.Again()
 			}
 		})
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	if !refuses {
+	if !arrivalsLogged {
 		l.engine.ageStored(b)
 		keys, rows := l.engine.rowsOf(b)
 		change, ttl := "stored", strconv.FormatInt(b.to.cfg.TTL.Milliseconds(), 10)

@@ -22,21 +22,21 @@ import (
 //	    ^                                                                         |
 //	    +---------------------------------- next <--------------------------------+
 type fill struct {
-	engine  *Engine
-	glob    string
-	pending []int  // IDs of the remaining origins, starting with the current one
-	after   []byte // cursor within the current origin
-	last    bool   // the current origin has no more pages
+	engine   *Engine
+	glob     string
+	pending  []int  // IDs of the remaining origins, starting with the current one
+	after    []byte // cursor within the current origin
+	lastPage bool   // the current origin has no more pages
 	// outdatedAtStart is the value of originActor.outdated when the fill of the current origin began, or -1 if the fill
 	// does not cover all of that origin's keys. It ends up in originActor.filled.
-	began int64
+	outdatedAtStart int64
 	// supported stays false only if some origins match the pattern and none of them is able to list its keys.
-	able   bool
-	err    error // an error from an origin or a key; the fill continues with the rest
-	parts  []*fillPart
-	left   int // keys to retry after the last round (an attempt to load a page)
-	rounds int // consecutive rounds that did not change the number of keys to retry
-	n      int // keys loaded so far
+	supported bool
+	err       error // an error from an origin or a key; the fill continues with the rest
+	parts     []*fillPart
+	left      int // keys to retry after the last round (an attempt to load a page)
+	rounds    int // consecutive rounds that did not change the number of keys to retry
+	n         int // keys loaded so far
 
 	losses    int64       // the result of Engine.losses when the fill started
 	originIDs []int       // the origins that losses covers
@@ -102,7 +102,7 @@ func originFill(e *Engine, c Caller, call *cache.Call) {
 		}
 	}
 	f := e.newFill(glob, ids, nil)
-	f.able, f.done = ids == nil, c.LaterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
+	f.supported, f.done = ids == nil, c.LaterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
 	f.next()
 }
 
@@ -122,11 +122,11 @@ func (f *fill) wants(key []byte) bool { return cache.Match([]byte(f.glob), key, 
 // skip skips the rest of the current origin after an error.
 func (f *fill) skip(err error) {
 	f.noteSkipped(err)
-	f.able, f.last = true, true
+	f.supported, f.lastPage = true, true
 }
 
 // noteSkipped records that a key of the current origin was not loaded.
-func (f *fill) noteSkipped(err error) { f.err, f.began = cmp.Or(f.err, err), -1 }
+func (f *fill) noteSkipped(err error) { f.err, f.outdatedAtStart = cmp.Or(f.err, err), -1 }
 
 // next collects the results of the last round. It then retries the keys that are left, requests the next page (possibly
 // from the next origin), or ends the command.
@@ -148,14 +148,14 @@ func (f *fill) next() {
 		left = nil
 	}
 	f.parts, f.left = nil, len(left)
-	if f.last && len(left) == 0 {
-		if f.began >= 0 {
-			e.origins[f.pending[0]].filled = f.began
+	if f.lastPage && len(left) == 0 {
+		if f.outdatedAtStart >= 0 {
+			e.origins[f.pending[0]].filled = f.outdatedAtStart
 		}
-		f.pending, f.after, f.last = f.pending[1:], nil, false
+		f.pending, f.after, f.lastPage = f.pending[1:], nil, false
 	}
 	switch {
-	case len(f.pending) == 0 && !f.able:
+	case len(f.pending) == 0 && !f.supported:
 		f.end(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table",
 			origin.ErrNoList, e.origins[f.originIDs[0]].cfg.Pattern))
 	case len(f.pending) == 0 && f.err != nil && f.n > 0:
@@ -175,9 +175,9 @@ func (f *fill) next() {
 		e.server.After(fillPause, func() { f.load(page) })
 	default:
 		if o := e.origins[f.pending[0]]; f.after == nil {
-			f.began = -1
+			f.outdatedAtStart = -1
 			if f.glob == "*" || f.glob == o.cfg.Pattern {
-				f.began = o.outdated.Load()
+				f.outdatedAtStart = o.outdated.Load()
 				o.warmed.Store(true)
 			}
 		}
@@ -190,7 +190,7 @@ func (f *fill) next() {
 // load passes a page to the shard actors.
 func (f *fill) load(m *fillPage) {
 	e := f.engine
-	f.after, f.last = m.next, m.next == nil
+	f.after, f.lastPage = m.next, m.next == nil
 	switch unnamed, some := errors.AsType[origin.Unnamed](m.err); {
 	case some:
 		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !f.wants(key) })
@@ -205,7 +205,7 @@ func (f *fill) load(m *fillPage) {
 		f.next()
 		return
 	}
-	f.able = true
+	f.supported = true
 	f.parts = make([]*fillPart, len(e.shards))
 	join := new(actor.Join)
 	join.Add(1)
@@ -223,7 +223,7 @@ func (f *fill) load(m *fillPage) {
 	}
 	for owner, p := range f.parts {
 		if p != nil && !e.shards[owner].port.Tell(func() { e.shards[owner].fill(p) }) {
-			p.refuse(p.keys)
+			p.retry(p.keys)
 		}
 	}
 	f.parts = slices.DeleteFunc(f.parts, func(p *fillPart) bool { return p == nil })
@@ -231,8 +231,8 @@ func (f *fill) load(m *fillPage) {
 	join.Done()
 }
 
-// refuse marks keys to be retried in the next round.
-func (p *fillPart) refuse(keys [][]byte) {
+// retry marks keys to be retried in the next round.
+func (p *fillPart) retry(keys [][]byte) {
 	p.left = append(p.left, keys...)
 	for range keys {
 		p.done.Done()
@@ -261,10 +261,10 @@ func (s *Shard) fill(p *fillPart) {
 			p.done.Done()
 			continue
 		case s.loader.pending.has(&k), !s.leads(&k):
-			p.refuse(p.keys[i : i+1])
+			p.retry(p.keys[i : i+1])
 			continue
 		case s.loader.table.Busy():
-			p.refuse(p.keys[i:])
+			p.retry(p.keys[i:])
 			return
 		}
 		state, load, errMsg := s.loader.table.Ask(key, now)
@@ -304,6 +304,6 @@ func (w *fillWaiter) Done() {
 	case ended:
 		w.of.completeMissing(w.key.Bytes, errMsg)
 	default: // the load is outdated
-		w.of.refuse([][]byte{w.key.Bytes})
+		w.of.retry([][]byte{w.key.Bytes})
 	}
 }

@@ -233,7 +233,7 @@ func (r *removal) finish() {
 		err = keptBecause(errors.New("others still change its keys"))
 	case missed != nil:
 		r.beginFill()
-		e.fill.began = -1
+		e.fill.outdatedAtStart = -1
 		e.fill.load(&fillPage{keys: missed})
 		return
 	default:

@@ -18,11 +18,11 @@ import (
 // for example before a shutdown. Clients may keep writing, so the backlogs may never be empty. The command therefore
 // marks the newest write in each backlog, and polls until those writes have arrived.
 type unsentWait struct {
-	engine *Engine
-	until  time.Duration
-	marks  []backlogMark
-	unread []*Log // logs that have no marks yet, because they were installing a snapshot
-	reply  func(func(*resp.Reply))
+	engine   *Engine
+	until    time.Duration
+	marks    []backlogMark
+	unmarked []*Log // logs that have no marks yet, because they were installing a snapshot
+	reply    func(func(*resp.Reply))
 }
 
 // backlogMark identifies the write that was newest in a backlog when the command started. It does not point to the
@@ -47,12 +47,12 @@ func originWait(e *Engine, c Caller, call *cache.Call) {
 	if limit == 0 {
 		limit = handler.LongestWait
 	}
-	w := &unsentWait{engine: e, until: e.sys.Elapsed() + limit, unread: slices.Clone(e.server.Logs())}
+	w := &unsentWait{engine: e, until: e.sys.Elapsed() + limit, unmarked: slices.Clone(e.server.Logs())}
 	// If the command was forwarded or divided, its sender adds up the counts from all leaders. So count only the shards
 	// that this node leads.
 	if e.sharded() && (c.Session().Relays() || c.Session().Divided()) {
-		w.unread = nil
-		e.eachLed(func(l *Log) { w.unread = append(w.unread, l) })
+		w.unmarked = nil
+		e.eachLed(func(l *Log) { w.unmarked = append(w.unmarked, l) })
 	}
 	if unsent, refused := w.missing(); unsent == 0 {
 		call.Reply.Int(int64(refused))
@@ -71,7 +71,7 @@ func (w *unsentWait) later() {
 // waiting for ORIGIN RETRY or DROP.
 func (w *unsentWait) missing() (unsent, refused int) {
 	w.followSplits()
-	w.unread = slices.DeleteFunc(w.unread, func(l *Log) bool {
+	w.unmarked = slices.DeleteFunc(w.unmarked, func(l *Log) bool {
 		if l.port.Installing() {
 			return false
 		}
@@ -80,7 +80,7 @@ func (w *unsentWait) missing() (unsent, refused int) {
 		}
 		return true
 	})
-	unsent = len(w.unread)
+	unsent = len(w.unmarked)
 	for _, m := range w.marks {
 		if b := m.log.backlogs.find(m.pattern, m.partition); b != nil {
 			unsent, refused = unsent+b.Until(m.last), refused+len(b.Refused())
@@ -94,10 +94,10 @@ func (w *unsentWait) missing() (unsent, refused int) {
 // followSplits replaces the logs of shards that have split with their descendants. Writes keep their numbers across a
 // split.
 func (w *unsentWait) followSplits() {
-	unread, marks := w.unread, w.marks
-	w.unread, w.marks = nil, nil
-	for _, l := range unread {
-		w.unread = append(w.unread, l.descendants()...)
+	unmarked, marks := w.unmarked, w.marks
+	w.unmarked, w.marks = nil, nil
+	for _, l := range unmarked {
+		w.unmarked = append(w.unmarked, l.descendants()...)
 	}
 	for _, m := range marks {
 		for _, l := range m.log.descendants() {

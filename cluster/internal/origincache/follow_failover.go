@@ -146,15 +146,15 @@ func (l *Log) awaitsCleanup(b *cache.Batch) (waits bool) {
 	}
 	for c := b.First; c != nil; c = c.Next {
 		for i := range c.Keys {
-			waits = c.InZero(i) && work.holds(l.shard, &c.Keys[i]) || waits
+			waits = c.InZero(i) && work.mustWait(l.shard, &c.Keys[i]) || waits
 		}
 	}
 	return waits
 }
 
-// holds reports whether clients that use k must wait. If so, it makes k stale ahead of the other keys, so that the wait
-// does not depend on the shard's size. If that takes longer than the origin's timeout, the clients get the old value.
-func (c *cleanup) holds(s *Shard, k *cache.Key) bool {
+// mustWait reports whether clients that use k must wait. If so, it makes k stale ahead of the other keys, so that the
+// wait does not depend on the shard's size. If that takes longer than the origin's timeout, clients get the old value.
+func (c *cleanup) mustWait(s *Shard, k *cache.Key) bool {
 	id := s.loader.table.Line(k.Bytes)
 	if !c.outdates(id, k.Bytes) {
 		return false

@@ -15,7 +15,7 @@ import (
 // relisting tracks the passes that list an origin's keys again. It belongs to the originActor.
 type relisting struct {
 	running bool
-	owed    bool // another pass must follow the current one
+	again   bool // another pass must follow the current one
 }
 
 const (
@@ -29,7 +29,7 @@ func (a *originActor) relist() {
 		return
 	}
 	busy := a.relisting.running
-	a.relisting = relisting{running: true, owed: busy}
+	a.relisting = relisting{running: true, again: busy}
 	if !busy {
 		a.relistFrom(nil)
 	}
@@ -59,7 +59,7 @@ func (a *originActor) relistFrom(after []byte) {
 
 func (a *originActor) relisted() {
 	a.relisting.running = false
-	if a.relisting.owed {
+	if a.relisting.again {
 		a.relist()
 	}
 }

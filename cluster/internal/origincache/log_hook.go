@@ -35,16 +35,16 @@ type logHook struct {
 	entries []*pendingEntry // the entries in flight, oldest first
 	next    *pendingEntry   // the entry being built, or nil if it writes no origin key yet
 
-	announcing bool // a record from announceCleanups is in flight
-	holding    bool // the current request is waiting for a column's default
+	announcing    bool // a record from announceCleanups is in flight
+	awaitsDefault bool // the current request is waiting for a column's default
 }
 
 // pendingEntry is an entry in flight that affects origin keys.
 type pendingEntry struct {
-	seed  uint64
-	keys  []pendingKey
-	loads []pendingKey // the keys whose loaded values the entry stores
-	whole bool         // the entry has a write without keys, which may be a flush
+	seed     uint64
+	keys     []pendingKey
+	loads    []pendingKey // the keys whose loaded values the entry stores
+	mayFlush bool         // the entry has a write without keys, which may be a flush
 
 	closed bool // the entry accepts no more calls
 	ended  bool
@@ -301,7 +301,7 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 
 // Park makes a request wait for the keys that stopped its batch. The client then resubmits it.
 func (h *logHook) Park(r *commit.Request) bool {
-	if h.holding {
+	if h.awaitsDefault {
 		h.holdForDefault(r)
 		return true
 	}
@@ -310,7 +310,7 @@ func (h *logHook) Park(r *commit.Request) bool {
 
 // Forget discards the list of keys that a call is missing, because its request is not going to wait for them yet.
 func (h *logHook) Forget() {
-	h.holding = false
+	h.awaitsDefault = false
 	for _, o := range h.owners {
 		h.engine.shards[o].loader.forgetAsked()
 	}
@@ -342,7 +342,7 @@ func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 				ld.pending.noteFlush()
 			}
 		}
-		h.next.whole = true
+		h.next.mayFlush = true
 		return
 	}
 	for i := range c.Keys {
@@ -451,7 +451,7 @@ func (h *logHook) end(from, to int) {
 		}
 		for _, o := range h.owners {
 			w := &h.engine.shards[o].loader.pending
-			if !p.whole || w.emptied != p {
+			if !p.mayFlush || w.emptied != p {
 				continue
 			}
 			w.emptied = nil
@@ -544,7 +544,7 @@ func (h *logHook) rebuildPending() {
 		for _, k := range p.keys {
 			h.engine.shards[k.owner].loader.pending.keys[k.hash] = pendingWrite{by: p}
 		}
-		for i := 0; p.whole && i < len(h.owners); i++ {
+		for i := 0; p.mayFlush && i < len(h.owners); i++ {
 			h.engine.shards[h.owners[i]].loader.pending.emptied = p
 		}
 	}

@@ -109,9 +109,9 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 
 // unstored handles a loaded value that the log did not accept. If the refusal is permanent, waiting readers get the
 // value anyway, and writers give up after a few attempts. Otherwise the clients retry, possibly on another node.
-func (s *Shard) unstored(u *update, never bool) {
-	u.args, u.errMsg, u.unfit = nil, "", never
-	if !never {
+func (s *Shard) unstored(u *update, permanent bool) {
+	u.args, u.errMsg, u.unfit = nil, "", permanent
+	if !permanent {
 		release(s.loader.table.Written(u.load.Key.Name))
 	}
 }

@@ -49,9 +49,9 @@ type maintenance struct {
 	edited    freshness.DueQueue
 	editsLost bool
 
-	loads   int          // loads in flight for extended and wanted
-	resumes cache.Millis // when to try a single load after countFailure has paused them; otherwise 0
-	answers int64        // the origin's count of successful loads at the last failure
+	loads     int          // loads in flight for extended and wanted
+	resumes   cache.Millis // when to try a single load after countFailure has paused them; otherwise 0
+	successes int64        // the origin's count of successful loads at the last failure
 }
 
 const (
@@ -317,12 +317,12 @@ func (m *maintenance) loadEnded(u *update, current bool) {
 // the whole table may be locked or missing, for example during a migration, so keys are tried one at a time, with
 // delays, for as long as that lasts.
 func (m *maintenance) countFailure(b *backgroundLoad, now cache.Millis) {
-	answers := m.origin.found.Load() + m.origin.absent.Load()
-	if answers == m.answers {
+	successes := m.origin.found.Load() + m.origin.absent.Load()
+	if successes == m.successes {
 		m.resumes = now + retryDelay
 		return
 	}
-	m.answers = answers
+	m.successes = successes
 	b.Failures++
 }
 

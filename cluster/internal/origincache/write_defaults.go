@@ -75,7 +75,7 @@ func (h *logHook) awaitDefault(r *commit.Request, c *cache.Call, now cache.Milli
 		return cache.Failed, errMsg
 	case len(fields) == 0:
 	case o.mayAwait(b, r):
-		h.holding = true
+		h.awaitsDefault = true
 		return cache.Awaited, ""
 	case o.presetAmong(fields) != nil:
 		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
