@@ -58,7 +58,7 @@ func (l *Log) Deliver() {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(l.engine.now()); ok {
-			b.rows.ask(writes)
+			b.rows.requestAgain(writes)
 			sender := b.sender
 			request := &storeRequest{
 				outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes,
@@ -188,7 +188,7 @@ func (l *Log) logResults(b *backlog) {
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	if !arrivalsLogged {
-		l.engine.ageStored(b)
+		l.engine.noteDeadlines(b)
 		keys, rows := l.engine.rowsOf(b)
 		change, ttl := "stored", strconv.FormatInt(b.to.cfg.TTL.Milliseconds(), 10)
 		if l.engine.server.Level() < level.StoredCopies {

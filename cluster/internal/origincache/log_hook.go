@@ -523,7 +523,7 @@ func (ld *loader) existsUntilAfter(c *cache.Call, i int, now cache.Millis) cache
 	case fate == cache.Created && !c.Needs(i):
 		return forever
 	}
-	before, named := ld.existsUntil(k, now), namedDeadline(c, now)
+	before, named := ld.existsUntil(k, now), deadlineInArgs(c, now)
 	switch {
 	case before <= now && fate == cache.Kept:
 		return 0

@@ -147,7 +147,7 @@ type loadWait struct {
 	until  cache.Millis // when the origin's timeout expires for this client
 	last   bool         // the batch has waited at least borrowsAt times
 
-	repeats bool // the batch can do another load and store without exceeding cache.MaxWaits
+	mayRetry bool // the batch can do another load and store without exceeding cache.MaxWaits
 
 	stall     *cache.Stall // the batch's Stall
 	failsSoon atomic.Bool  // see failSoon
@@ -222,7 +222,7 @@ func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 	if b.First != nil {
 		w = &loadWait{engine: e, done: done, until: e.stall(b), last: b.Waits >= borrowsAt}
 		e.loadWaits.Add(1)
-		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
+		w.stall, w.mayRetry = b.Stall, b.Waits < cache.MaxWaits-1
 		w.left.Store(int32(keys))
 	}
 	for _, o := range owners {
@@ -240,11 +240,11 @@ func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 
 // ManyWait reports whether many clients are waiting for origins, so that the next ones will probably have to wait too.
 // Any goroutine may call it.
-func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= fewWaits }
+func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= manyWaitLimit }
 
-// fewWaits is the number of waiting clients at which ManyWait becomes true. Until then, waiting clients may
+// manyWaitLimit is the number of waiting clients at which ManyWait becomes true. Until then, waiting clients may
 // keep large buffers.
-const fewWaits = 64
+const manyWaitLimit = 64
 
 // release wakes the waiting clients.
 func release(waiting []origin.Waiter) {

@@ -154,7 +154,7 @@ func (s *Shard) installEnded(q *writeQueue, ran bool) {
 	}
 	q.installing = nil
 	for _, all := range changes {
-		s.keepStored(s.loader.queues.changes[all])
+		s.noteInstalled(s.loader.queues.changes[all])
 	}
 	s.changesEnded(changes)
 	s.loader.install(q)
@@ -180,8 +180,8 @@ func (s *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	return unloadCommand(key)
 }
 
-// keepStored does the bookkeeping after a change's new values have been cached, and publishes its keyspace events.
-func (s *Shard) keepStored(c *change) {
+// noteInstalled does the bookkeeping after a change's new values have been cached, and publishes its keyspace events.
+func (s *Shard) noteInstalled(c *change) {
 	for i := range c.values {
 		v := &c.values[i]
 		if owner := s.engine.loaderOf(&v.key); v.kept {

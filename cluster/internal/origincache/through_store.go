@@ -54,7 +54,7 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 	}
 	// Find out now whether the store must be retried. The calls below may start the next store, which also makes Waits
 	// true.
-	repeats := q.Waits()
+	mustRetry := q.Waits()
 	if m.err == nil {
 		ld.takeRows(q, ended, m.writes)
 	}
@@ -69,7 +69,7 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 	}
 	s.changesEnded(ended)
 	ld.install(q)
-	if repeats {
+	if mustRetry {
 		s.retryQueue(q, pauseAfter(m.err), func() {
 			q.Again()
 			ld.dispatch(q)
@@ -177,7 +177,7 @@ func (s *Shard) install(c *change) {
 		owner.store(now, c.client, owner.commandOf(&c.values[i], now))
 		owner.port.Settle()
 	}
-	s.keepStored(c)
+	s.noteInstalled(c)
 	for _, m := range c.messages {
 		call := m.call(now)
 		call.Reply = new(resp.Reply)
@@ -240,7 +240,7 @@ func (s *Shard) dropConflicts(ended []*origin.Change) {
 // afterConflict decides whether a change that ended in a conflict is retried or refused. The first few attempts are
 // retried even after the timeout, which the client may have spent waiting for the log, for example during a failover.
 func (c *change) afterConflict(now cache.Millis) origin.Result {
-	if c.waiter != nil && (now < c.waiter.until || c.waiter.repeats) {
+	if c.waiter != nil && (now < c.waiter.until || c.waiter.mayRetry) {
 		return origin.Withdrawn
 	}
 	return origin.Refusal

@@ -100,7 +100,7 @@ type writeTxn struct {
 	places   map[string]int // each key's index in keys
 
 	retimes  bool                  // some call sets or removes a row's deadline
-	ofCopies map[cache.Millis]bool // true for each initial deadline that is a cached copy's, not a row's
+	copyTTLs map[cache.Millis]bool // true for each initial deadline that is a cached copy's, not a row's
 }
 
 // txnKey is one of a writeTxn's keys, along with the effects that the calls have on it.
@@ -136,7 +136,7 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 // divide it among the shards.
 func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (errMsg string) {
 	name := cfg.Pattern
-	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
+	t.places, t.copyTTLs = map[string]int{}, map[cache.Millis]bool{}
 	length, messages, searched := 0, 0, false
 	oneSlot := sharded && (t.whole || !t.first.Cmd.Separable(t.first.Args))
 	t.each(func(c *cache.Call) {
@@ -323,7 +323,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		k.deadline, k.existed = qs.draft.Deadline(k.Key, now), qs.draft.Has(k.Key, now)
 		owner := qs.engine.loaderOf(k.Key)
 		k.firm = qs.draft.IsFirm(k.Key) || !qs.engine.MarksFirm() && owner.isFirm(t.originID, k.Key, k.deadline)
-		t.ofCopies[k.deadline] = !k.firm
+		t.copyTTLs[k.deadline] = !k.firm
 		if x := k.expects; x != nil {
 			old := qs.draft.Value(k.Key, now)
 			x.Exists, x.Value, x.Fields = old.Exists, old.Text, old.Fields
@@ -375,7 +375,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		case v.ExpiringFields:
 			errMsg = cache.Lasting.Fault(t.first)
 		// The row has no deadline: either none is set, or RENAME has carried over the TTL of another key's cached copy.
-		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]:
+		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.copyTTLs[v.Deadline]:
 			v.Deadline = new(origin.Found).Deadline(cfg, now, qs.engine.sys.Uint64())
 		case v.Deadline == k.deadline && !k.retimed:
 			w.Keep, v.same, v.Firm = true, true, k.firm // an unchanged TTL may belong only to the cached copy
@@ -397,7 +397,7 @@ func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now
 	}
 	retimes := before.Exists && storesDeadlines(cfg)
 	t.retimes = t.retimes || retimes
-	if retimes && !first.retimed && t.ofCopies[before.Deadline] {
+	if retimes && !first.retimed && t.copyTTLs[before.Deadline] {
 		qs.draft.Retime(first.Key, 0, false) // the row has no deadline, and a condition such as NX must see that
 	}
 	reply, changed, events, ok := qs.draft.Run(call, t.space)

@@ -68,9 +68,9 @@ func (h *logHook) awaitDefault(r *commit.Request, c *cache.Call, now cache.Milli
 		return ld.Missing(k, now) // wait for the entry that may create the row
 	}
 	if r.Batch.Whole {
-		errMsg = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))
+		errMsg = o.txnRefusal(r.Batch.First, c, now < ld.existsUntil(k, now))
 	}
-	switch b, fields := h.engine.backlogWithout(c); {
+	switch b, fields := h.engine.missingFields(c); {
 	case errMsg != "":
 		return cache.Failed, errMsg
 	case len(fields) == 0:
@@ -84,9 +84,9 @@ func (h *logHook) awaitDefault(r *commit.Request, c *cache.Call, now cache.Milli
 	return cache.Unknown, ""
 }
 
-// backlogWithout returns the backlog with the newest unsent write of a call's key, and the call's fields that this
+// missingFields returns the backlog with the newest unsent write of a call's key, and the call's fields that this
 // write does not have.
-func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
+func (e *Engine) missingFields(c *cache.Call) (b *backlog, fields [][]byte) {
 	if b = e.unsentBacklog(&c.Keys[0]); b == nil {
 		return nil, nil
 	}
@@ -124,28 +124,28 @@ func (l *Log) awaitsRow(r *commit.Request) bool {
 		if o == nil {
 			continue
 		}
-		if b, fields := l.engine.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
+		if b, fields := l.engine.missingFields(c); len(fields) > 0 && o.mayAwait(b, r) {
 			return true
 		}
 	}
 	return false
 }
 
-// presetRefusal returns the first error from refusesInTxn for a writeTxn's calls. The keys must already be loaded.
+// presetRefusal returns the first error from txnRefusal for a writeTxn's calls. The keys must already be loaded.
 func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (errMsg string) {
 	t.each(func(c *cache.Call) {
 		if o := ld.engine.rowOrigin(c); o != nil && errMsg == "" {
 			k := &c.Keys[0]
-			errMsg = o.refusesInTxn(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
+			errMsg = o.txnRefusal(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
 		}
 	})
 	return errMsg
 }
 
-// refusesInTxn returns an error if call c needs a preset of a row that its own transaction creates. The argument first
+// txnRefusal returns an error if call c needs a preset of a row that its own transaction creates. The argument first
 // is the transaction's first call, and exists is true if the row exists before it. HSETNX needs no preset, because the
 // row is inserted with its value.
-func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (errMsg string) {
+func (a *originActor) txnRefusal(first, c *cache.Call, exists bool) (errMsg string) {
 	onlyInserts := c.Cmd.KeyAccess == "RW insert"
 	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {
 		return ""

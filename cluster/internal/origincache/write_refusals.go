@@ -115,8 +115,8 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 // forever is later than any deadline.
 const forever cache.Millis = math.MaxInt64
 
-// namedDeadline returns the deadline that a call's arguments specify for its keys, or forever.
-func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
+// deadlineInArgs returns the deadline that a call's arguments specify for its keys, or forever.
+func deadlineInArgs(c *cache.Call, now cache.Millis) cache.Millis {
 	var options [][]byte
 	if c.Cmd.Has(cache.TakesUnixTime) {
 		now = 0
@@ -184,7 +184,7 @@ func deletionRefusal(c *cache.Call, cfg *config.Origin, now cache.Millis) string
 	switch {
 	case c.Cmd.DatabaseAt != 0 && c.DB == 0 && c.Target() != 0:
 		return otherDatabaseError(cfg)
-	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(cfg) || cfg.Types() == config.AllTypes:
+	case c.Retimes() || deadlineInArgs(c, now) > now || storesDeadlines(cfg) || cfg.Types() == config.AllTypes:
 		return ""
 	}
 	return pastDeadlineError(cfg)
@@ -209,7 +209,7 @@ func (e *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
 			flushed = true
 			clear(dropped)
 		}
-		drops := c.Retimes() && namedDeadline(c, now) <= now
+		drops := c.Retimes() && deadlineInArgs(c, now) <= now
 		if !drops && !flushed && len(dropped) == 0 || c.Cmd.Handler != nil {
 			continue
 		}

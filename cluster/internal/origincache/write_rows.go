@@ -75,7 +75,7 @@ type returnedRows map[string]*origin.Found
 
 // ask makes the origin return the row again for each write whose key is in r, because the write makes the recorded row
 // outdated.
-func (r returnedRows) ask(writes []origin.Write) {
+func (r returnedRows) requestAgain(writes []origin.Write) {
 	for i := range writes {
 		_, writes[i].Differs = r[string(writes[i].Name)]
 	}
@@ -105,9 +105,9 @@ func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	}
 }
 
-// ageStored tells the keys' maintenance about the deadlines set by the writes that have just reached the origin. See
-// maintenance.wroteDeadline.
-func (e *Engine) ageStored(b *backlog) {
+// noteDeadlines tells the keys' maintenance about the deadlines set by the writes that have just reached the origin.
+// See maintenance.wroteDeadline.
+func (e *Engine) noteDeadlines(b *backlog) {
 	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
 		if u.Deadline != 0 && !u.Keep {
 			e.ownerOf(u.Name).loader.maintenance[b.to.id].wroteDeadline(u.Name, u.Deadline, u.Partial)

@@ -90,7 +90,7 @@ func (o *Origin) KeysOf(rows [][][]byte) (keys [][]byte, err error) {
 	pattern := origin.NewPattern(o.Settings.Pattern)
 	for _, row := range rows {
 		key := pattern.Key(row)
-		if stars, _ := pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {
+		if wildcards, _ := pattern.Match(nil, key); slices.EqualFunc(wildcards, row, bytes.Equal) {
 			keys = append(keys, key)
 		} else {
 			unnamed.Keys = append(unnamed.Keys, key)

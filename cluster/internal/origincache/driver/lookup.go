@@ -24,7 +24,7 @@ const (
 // lookUp runs d's query for the changed rows, and returns the wildcard values of each affected key. The result all is
 // true if any key may be affected. To detect a slow query early, lookUp passes one row to the first Source.Lookup and
 // then doubles the number, up to maxLookupRows.
-func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
+func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (wildcards [][][]byte, all bool, err error) {
 	defer r.origin.lookups.Add(1)
 	deadline := time.Now().Add(LookupTimeout)
 	rows = distinct(rows)
@@ -34,12 +34,12 @@ func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]by
 		}
 		n := rowsThatFit(rows[:min(limit, len(rows))])
 		found, all, err := r.source.Lookup(r.origin, d, rows[:n])
-		if all || err != nil || len(stars)+len(found) > MaxResults {
+		if all || err != nil || len(wildcards)+len(found) > MaxResults {
 			return nil, true, err
 		}
-		stars, rows = append(stars, found...), rows[n:]
+		wildcards, rows = append(wildcards, found...), rows[n:]
 	}
-	return distinct(stars), false, nil
+	return distinct(wildcards), false, nil
 }
 
 // rowsThatFit returns how many leading rows fit in maxLookupBytes, but at least 1.

@@ -92,7 +92,7 @@ func newSharing(source Source) *sharing {
 }
 
 // resolve is like lookUp, but reuses other nodes' results, or sends them its own.
-func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (stars [][][]byte, all bool, err error) {
+func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (wildcards [][][]byte, all bool, err error) {
 	named, rows := r.identify(d, changed)
 	if len(named) == 0 {
 		return r.lookUp(d, rows)
@@ -108,15 +108,15 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 		rows = append(rows, named[id])
 	}
 	// Call lookUp even with no rows, so that syncLookups notices the use of shared results.
-	stars, all, err = r.lookUp(d, rows)
-	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Wildcards: stars, All: all}
+	wildcards, all, err = r.lookUp(d, rows)
+	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Wildcards: wildcards, All: all}
 	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MaxBytes {
 		x.peers.Send(own)
 	}
 	for _, result := range found {
-		stars, all = append(stars, result.Wildcards...), all || result.All
+		wildcards, all = append(wildcards, result.Wildcards...), all || result.All
 	}
-	return stars, all, err
+	return wildcards, all, err
 }
 
 // identify splits the changed rows into those that have a cluster-wide lookup ID and those that don't.

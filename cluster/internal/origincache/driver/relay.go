@@ -76,7 +76,7 @@ func (f *Feed) Relay(source Source) error {
 // read fills the queue until the source fails.
 func (r *relay) read() {
 	alarm := time.AfterFunc(0, func() { outbound.Signal(r.feed.wake) })
-	var rings time.Time // when alarm was last set to fire
+	var alarmAt time.Time // when alarm was last set to fire
 	var rate changes.CommitRate
 	for {
 		commits, more, err := r.source.Read()
@@ -104,9 +104,9 @@ func (r *relay) read() {
 			case <-r.hurry:
 			case <-time.After(gather):
 			}
-		case time.Since(rings) >= 0: // let the commits accumulate in the queue
-			pause := max(0, gather-time.Since(rings))
-			rings = time.Now().Add(pause)
+		case time.Since(alarmAt) >= 0: // let the commits accumulate in the queue
+			pause := max(0, gather-time.Since(alarmAt))
+			alarmAt = time.Now().Add(pause)
 			alarm.Reset(pause)
 		}
 	}
@@ -131,7 +131,7 @@ func (r *relay) step() error {
 	}
 	exact := r.barriers.Pass(batch)
 	r.hurried.Store(r.barriers.AwaitsToken())
-	var unfollowed, owing changes.OriginSet
+	var unfollowed, unreported changes.OriginSet
 	for _, rep := range r.reporters {
 		// Reporting to all origins may take a while, and the database may drop the stream if Source.Guard stops
 		// running.
@@ -149,11 +149,11 @@ func (r *relay) step() error {
 		}
 		rep.all.Wanted = rep.all.Wanted && follower != nil
 		if rep.all.Wanted {
-			owing.Add(index)
+			unreported.Add(index)
 		}
 	}
 	r.barriers.Fail(unfollowed, freshness.ErrUnfollowed)
-	r.barriers.Release(owing)
+	r.barriers.Release(unreported)
 	return nil
 }
 

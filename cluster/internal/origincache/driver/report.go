@@ -147,19 +147,19 @@ func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err 
 		if all || err != nil {
 			return keys, all, err
 		}
-		for _, stars := range found {
-			keys = r.appendKey(keys, stars)
+		for _, wildcards := range found {
+			keys = r.appendKey(keys, wildcards)
 		}
 	}
 	return keys, false, nil
 }
 
 // appendKey appends the keys for a row's wildcard values. If one of them is NULL, the row has no key.
-func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
-	if slices.ContainsFunc(stars, func(star []byte) bool { return star == nil }) {
+func (r *reporter) appendKey(keys, wildcards [][]byte) [][]byte {
+	if slices.ContainsFunc(wildcards, func(value []byte) bool { return value == nil }) {
 		return keys
 	}
-	return r.appendRegular(keys, stars)
+	return r.appendRegular(keys, wildcards)
 }
 
 // InvalidateAll asks the relay to invalidate all of the origin's keys, as soon as changes.Throttle allows.

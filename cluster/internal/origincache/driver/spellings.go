@@ -71,8 +71,8 @@ func (o *Origin) Irregular() func(key []byte) bool {
 		return nil
 	}
 	return func(key []byte) bool {
-		stars, _ := s.pattern.Match(nil, key)
-		return !s.rule.Regular(stars)
+		wildcards, _ := s.pattern.Match(nil, key)
+		return !s.rule.Regular(wildcards)
 	}
 }
 
@@ -86,8 +86,8 @@ func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
 	if all == nil {
 		r.origin.InvalidateAll(freshness.Spelling)
 	}
-	for _, stars := range all {
-		keys = append(keys, r.pattern.Key(stars))
+	for _, wildcards := range all {
+		keys = append(keys, r.pattern.Key(wildcards))
 	}
 	return keys
 }

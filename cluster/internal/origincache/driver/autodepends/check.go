@@ -16,8 +16,8 @@ type Explicit struct {
 
 // Check returns a warning for each table whose explicit dependencies don't lead to the keys that its rows affect. It
 // only considers equalities, and only tables whose rows map to specific keys, so having no warnings proves nothing.
-func (q Query) Check(stars int, explicit []Explicit) (warnings []string) {
-	routes := q.routes(stars)
+func (q Query) Check(numWildcards int, explicit []Explicit) (warnings []string) {
+	routes := q.routes(numWildcards)
 	joins := joinedColumns(routes)
 	for _, r := range routes {
 		own := slices.DeleteFunc(slices.Clone(explicit), func(x Explicit) bool { return x.Table != r.Table })

@@ -34,12 +34,12 @@ type Result struct {
 // Resolve returns an origin's dependencies. If auto is set, derived dependencies replace the Auto entry. explicit holds
 // the other configured dependencies.
 func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Result {
-	stars := strings.Count(s.Pattern, "*")
+	wildcards := strings.Count(s.Pattern, "*")
 	r := &Result{Depends: s.Depends, Derived: auto}
 	if auto {
-		r.Depends = append(a.Dependencies(stars, a.Tables), slices.DeleteFunc(slices.Clone(s.Depends), IsAuto)...)
+		r.Depends = append(a.Dependencies(wildcards, a.Tables), slices.DeleteFunc(slices.Clone(s.Depends), IsAuto)...)
 	} else {
-		r.Warnings = a.Check(stars, explicit)
+		r.Warnings = a.Check(wildcards, explicit)
 	}
 	if a.TranslateErr != nil {
 		r.Remark = a.TranslateErr.Error()

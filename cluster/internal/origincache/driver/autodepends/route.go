@@ -26,8 +26,8 @@ type link struct {
 // Dependencies returns the query's dependencies, given the number of wildcards in the key pattern. The argument tables
 // lists the tables that the query reads according to an independent source. A table listed more often than it is
 // scanned affects all keys.
-func (q Query) Dependencies(stars int, tables []string) (all []config.Dependency) {
-	routes := q.routes(stars)
+func (q Query) Dependencies(numWildcards int, tables []string) (all []config.Dependency) {
+	routes := q.routes(numWildcards)
 	scans := map[string]int{}
 	for _, r := range routes {
 		scans[r.Table]++
@@ -56,7 +56,7 @@ func isExact(routes []*route, table string) bool {
 
 // routes returns a route for each scan. It starts with the roots, which are the scans whose columns equal the
 // parameters, and then greedily adds the link with the highest weight.
-func (n *Node) routes(stars int) []*route {
+func (n *Node) routes(numWildcards int) []*route {
 	all := n.appendScans(nil, nil)
 	offers := map[*route]link{} // best link so far for each scan without a route
 	offer := func(parent *route) {
@@ -67,7 +67,7 @@ func (n *Node) routes(stars int) []*route {
 		}
 	}
 	for _, r := range all {
-		if r.columns = r.paramColumns(stars); r.columns != nil {
+		if r.columns = r.paramColumns(numWildcards); r.columns != nil {
 			offer(r)
 		}
 	}
@@ -109,16 +109,16 @@ func (n *Node) appendScans(all []*route, around []equality) []*route {
 func (r *route) logs(t Term) bool { return t.Scan == r.Scan && t.Logged }
 
 // paramColumns returns the scan's column that equals each parameter, or nil if some parameter has none.
-func (r *route) paramColumns(stars int) (columns []Column) {
-	for star := 1; star <= stars; star++ {
+func (r *route) paramColumns(numWildcards int) (columns []Column) {
+	for param := 1; param <= numWildcards; param++ {
 		for _, class := range r.equal {
 			own := slices.IndexFunc(class, r.logs)
-			if own >= 0 && slices.ContainsFunc(class, func(t Term) bool { return t.Param == star }) {
+			if own >= 0 && slices.ContainsFunc(class, func(t Term) bool { return t.Param == param }) {
 				columns = append(columns, class[own].Column)
 				break
 			}
 		}
-		if len(columns) < star {
+		if len(columns) < param {
 			return nil
 		}
 	}
@@ -185,8 +185,8 @@ func (r *route) lookup() string {
 		from += " JOIN " + at.parent.Table + " " + alias + " ON " + on
 		at, qualifier = at.parent, alias+"."
 	}
-	stars := list(at.columns, ", ", func(_ int, c Column) string { return qualifier + c.SQL })
-	return "SELECT " + stars + " FROM " + from + " WHERE " + where
+	outputs := list(at.columns, ", ", func(_ int, c Column) string { return qualifier + c.SQL })
+	return "SELECT " + outputs + " FROM " + from + " WHERE " + where
 }
 
 func list(columns []Column, separator string, text func(int, Column) string) string {
