@@ -42,11 +42,11 @@ type NoteFile struct {
 }
 
 type shard struct {
-	offset      int64  // file offset of the shard's lines
-	first, last uint64 // the range of entries to note
-	begun       bool
-	open        uint64 // the index of the entry that was noted last
-	earlier     Note   // where earlier startups died; zero if none did
+	offset       int64  // file offset of the shard's lines
+	first, last  uint64 // the range of entries to note
+	notedUnknown bool
+	open         uint64 // the index of the entry that was noted last
+	earlier      Note   // where earlier startups died; zero if none did
 }
 
 // read returns all notes in the file.
@@ -115,8 +115,8 @@ func (f *NoteFile) Wants(shard int, index uint64) bool {
 		return false
 	}
 	s := &f.shards[shard]
-	if index < s.first && !s.begun {
-		s.begun = true
+	if index < s.first && !s.notedUnknown {
+		s.notedUnknown = true
 		f.write(Note{Shard: shard, Commands: "unknown"}.line(), s.offset)
 	}
 	return index >= s.first

@@ -71,7 +71,7 @@ func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 // that time.
 func (s step) distance(until cache.Millis) cache.Millis {
 	switch {
-	case s.harmful && s.time >= until:
+	case s.flushOrCrash && s.time >= until:
 		return s.time - until
 	case s.scripted && s.time == until:
 		return flushSpread

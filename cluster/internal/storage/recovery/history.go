@@ -36,13 +36,13 @@ type history struct {
 	config raft.Configuration // the configuration at its end; zero if unknown
 	bases  []base
 
-	cut        step         // the flush that --until refers to, possibly in another history; zero if none (cut.go)
-	previous   position     // the last entry passed to add
-	stop       position     // the last entry that --until allows
-	refused    uint64       // the index of the first write that --until excludes; 0 if none
-	firstWrite cache.Millis // the time of the earliest write; 0 if the strand has none
-	lastWrite  cache.Millis // the time of the last write; 0 if the strand has none
-	early      bool         // some write is older than --until, so everything before the strand is too
+	cut           step         // the flush that --until refers to, possibly in another history; zero if none (cut.go)
+	previous      position     // the last entry passed to add
+	stop          position     // the last entry that --until allows
+	firstExcluded uint64       // the index of the first write that --until excludes; 0 if none
+	firstWrite    cache.Millis // the time of the earliest write; 0 if the strand has none
+	lastWrite     cache.Millis // the time of the last write; 0 if the strand has none
+	early         bool         // some write is older than --until, so everything before the strand is too
 }
 
 // base is a snapshot from which a shard can be rebuilt. The zero value means no snapshot.
@@ -53,10 +53,10 @@ type base struct {
 
 // step is an entry without its data.
 type step struct {
-	term, index uint64
-	time        cache.Millis // 0 if the entry has no commands
-	harmful     bool         // the entry contains a flush, or a startup died while applying it
-	scripted    bool         // the entry contains a script, which might flush
+	term, index  uint64
+	time         cache.Millis // 0 if the entry has no commands
+	flushOrCrash bool         // the entry contains a flush, or a startup died while applying it
+	scripted     bool         // the entry contains a script, which might flush
 }
 
 func (h *history) end() position { return position{h.shard, h.LastTerm, h.Hard.Last} }
@@ -72,13 +72,13 @@ func (h *history) add(s step, until cache.Millis) {
 		at = max(at, h.cut.time)
 	}
 	if at != 0 && at < until || h.setsClockBackToCut(s, until) {
-		h.early, h.refused, h.stop = true, 0, h.previous
+		h.early, h.firstExcluded, h.stop = true, 0, h.previous
 	}
-	if at > until || at == until && (s.harmful || s.scripted) {
-		h.refused = cmp.Or(h.refused, s.index)
+	if at > until || at == until && (s.flushOrCrash || s.scripted) {
+		h.firstExcluded = cmp.Or(h.firstExcluded, s.index)
 	}
 	h.previous = position{h.shard, s.term, s.index}
-	if h.refused == 0 {
+	if h.firstExcluded == 0 {
 		h.stop = h.previous
 	}
 	if at == 0 {
@@ -128,7 +128,7 @@ func (r *recovery) readEntries(h *history, take func(step)) {
 			if e.Kind == persist.Command {
 				outline := node.OutlineOf(e.Data)
 				s.time, s.scripted = outline.Time, outline.Scripted
-				s.harmful = outline.Flushes || r.isSuspect(h.shard, e.Index)
+				s.flushOrCrash = outline.Flushes || r.isSuspect(h.shard, e.Index)
 				if outline.Flushes {
 					r.flushes = append(r.flushes, s.time)
 				}

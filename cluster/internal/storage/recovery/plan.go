@@ -151,7 +151,7 @@ func (p *planner) plan(shard int) plan {
 	}
 	for _, r := range p.routes(lineage) {
 		h := r.final().history
-		current := !h.Dropped && h.end() == newest && h.isMember() && (h.stop == newest || h.refused != 0)
+		current := !h.Dropped && h.end() == newest && h.isMember() && (h.stop == newest || h.firstExcluded != 0)
 		r.committed, r.behind = p.committed(h), !current && !p.passesUntil(h)
 		if !r.behind || !h.Dropped { // skip a deleted replica that is behind, as it may be of any age
 			result.routes = append(result.routes, r)
@@ -228,7 +228,7 @@ func (h *history) isMember() bool {
 
 // passesUntil reports whether a history is known to have all writes before --until, even if it is not the newest.
 func (p *planner) passesUntil(h *history) bool {
-	return h.refused != 0 && h.refused <= h.Hard.Commit || h.Kept >= p.until && !h.config.Sealed
+	return h.firstExcluded != 0 && h.firstExcluded <= h.Hard.Commit || h.Kept >= p.until && !h.config.Sealed
 }
 
 // nextBase returns the earliest time after --until for which a shard has a snapshot to start from, or 0 if there is

@@ -158,8 +158,8 @@ func (d *Disk) create(name string) (vfs.File, error) {
 }
 
 // holdOpen opens the file at currentName, so that it can be protected under name. The two differ before a rename.
-func (d *Disk) holdOpen(present, name string) (*file, error) {
-	content, err := d.openPlain(present, vfs.Read)
+func (d *Disk) holdOpen(currentName, name string) (*file, error) {
+	content, err := d.openPlain(currentName, vfs.Read)
 	if err != nil {
 		return nil, err
 	}

@@ -120,7 +120,7 @@ func TestASingleMarkMayBeDeleted(t *testing.T) {
 	d.restore()
 	deleted, _ := d.Loss()
 	assert.False(t, deleted)
-	assert.True(t, lacks(plain, "had-password"))
+	assert.True(t, isMissing(plain, "had-password"))
 }
 
 func TestFilesWaitForTheLockAndForRoom(t *testing.T) {
@@ -129,7 +129,7 @@ func TestFilesWaitForTheLockAndForRoom(t *testing.T) {
 		d.restore()
 		deleted, err := d.Loss()
 		assert.True(t, deleted)
-		assert.Equal(t, err != nil, lacks(plain, "super"))
+		assert.Equal(t, err != nil, isMissing(plain, "super"))
 		return err
 	}
 	d.restoring.Lock()

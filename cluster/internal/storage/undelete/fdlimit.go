@@ -50,8 +50,9 @@ func (d *Disk) beginShortage() {
 	}
 }
 
-// review ends a shortage after shortageDuration. It starts one if no descriptor is left, since sockets need them too.
-func (d *Disk) review(now time.Time) {
+// reviewShortage ends a shortage after shortageDuration. It starts one if no descriptor is left, since sockets need
+// them too.
+func (d *Disk) reviewShortage(now time.Time) {
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
 	since := d.shortage.Load()
@@ -72,9 +73,9 @@ func (d *Disk) adjust(f *file) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	content, needed := f.content.(inode)
-	_, isLoose := content.(inodeOnly)
+	_, isInodeOnly := content.(inodeOnly)
 	switch short := d.shortage.Load() != nil; {
-	case !needed, short == isLoose, f.displaced(d.dataDir):
+	case !needed, short == isInodeOnly, f.displaced(d.dataDir):
 	case short:
 		if info, err := content.Stat(); err == nil {
 			_ = f.content.Close() // nothing was written

@@ -67,10 +67,10 @@ func TestTheLogGetsTheDescriptorsOfTheTethers(t *testing.T) {
 func TestClientsGetTheDescriptorsOfTheTethersForATime(t *testing.T) {
 	d, plain, _ := locked(t, fourFiles...)
 	free := exhaust(t, d)
-	d.review(time.Now())
+	d.reviewShortage(time.Now())
 	assert.Equal(t, "super", contentOf(plain, "super"))
 	free()
-	d.review(time.Now().Add(2 * shortageDuration))
+	d.reviewShortage(time.Now().Add(2 * shortageDuration))
 	wipe(t, d)
 	assert.Equal(t, "log/1.seg", contentOf(d, "log/1.seg"))
 }

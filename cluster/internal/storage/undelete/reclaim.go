@@ -73,19 +73,19 @@ func (d *Disk) takeOver(dir string) error {
 // lockLog takes the log's lock, unless the log on disk belongs to another server. The isExternal callback reports
 // whether a file was put there by someone other than this process. An external superblock must be a copy of ours. If
 // there is no superblock, none of the log's files may be external.
-func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
+func (d *Disk) lockLog(disk vfs.Disk, isExternal func(name string) bool) error {
 	super, err := disk.Open(datadir.Super, vfs.Read)
 	switch {
 	case err == nil:
 		defer super.Close()
-		if strange(datadir.Super) && !d.hasWritten(super) {
+		if isExternal(datadir.Super) && !d.isOwnSuperblock(super) {
 			return errForeign
 		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case slices.ContainsFunc(namesIn(disk, "."), func(name string) bool {
 		// A deletion may still be in progress, so check that the listed file is still there.
-		return vital(name) && strange(name) && !lacks(disk, name)
+		return vital(name) && isExternal(name) && !isMissing(disk, name)
 	}):
 		return errForeign
 	}
@@ -93,8 +93,8 @@ func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	return err
 }
 
-// hasWritten reports whether super is a copy of the open log's superblock that no other server has started from.
-func (d *Disk) hasWritten(super vfs.File) bool {
+// isOwnSuperblock reports whether super is a copy of the open log's superblock that no other server has started from.
+func (d *Disk) isOwnSuperblock(super vfs.File) bool {
 	own, _ := d.find(datadir.Super)
 	if own == nil {
 		return false

@@ -116,7 +116,7 @@ func (d *Disk) watch(stop <-chan struct{}) {
 	for {
 		select {
 		case now := <-ticker.C:
-			d.review(now)
+			d.reviewShortage(now)
 			d.restore()
 		case <-stop:
 			return
@@ -133,7 +133,7 @@ func (d *Disk) restore() (owned bool) {
 	}
 	missing := d.missing()
 	_, failed := d.Loss()
-	harmed := lacks(d.Disk, lockName) || slices.ContainsFunc(missing, func(f *file) bool { return vital(f.name) })
+	harmed := isMissing(d.Disk, lockName) || slices.ContainsFunc(missing, func(f *file) bool { return vital(f.name) })
 	if failed == nil && !harmed {
 		return true
 	}
@@ -178,7 +178,7 @@ func (d *Disk) lost(f *file) bool {
 	return displaced && present == f
 }
 
-func lacks(disk vfs.Disk, name string) bool {
+func isMissing(disk vfs.Disk, name string) bool {
 	_, err := disk.Stat(name)
 	return errors.Is(err, fs.ErrNotExist)
 }
