@@ -153,7 +153,7 @@ type Input interface {
 // ReadOn is called after Filled if more input may be available. In a cluster, Start then reads it to build a long
 // round.
 func (c *Client) ReadOn(in Input) {
-	if !c.admission.probes {
+	if !c.admission.shortRead {
 		c.source, c.readable = in, maxLongInput
 	}
 }

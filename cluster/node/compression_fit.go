@@ -19,9 +19,9 @@ type fitting struct {
 	backoff atomic.Int64 // bytes to load before trying again, after an unsuccessful fitting
 
 	// The remaining fields are owned by the trainer actor.
-	misses  int64 // number of unsuccessful fittings
-	trained bool  // this fitting has started a training round
-	saved   int64 // compression.saved when that round started
+	failures int64 // number of unsuccessful fittings
+	trained  bool  // this fitting has started a training round
+	saved    int64 // compression.saved when that round started
 }
 
 // fittingMargin is the headroom for the parts that are still in flight to one shard actor when the loader pauses.
@@ -36,7 +36,7 @@ func (n *Node) nearLimit(limit int64) int64 {
 func (a *shardActor) wantsFitting() bool {
 	n, limit := a.node, a.limits.bytes
 	f := &n.memory.compression.fitting
-	possible := limit != 0 && a.limits.evicts && f.backoff.Load() <= 0 && a.recovers() && n.Config().Compression
+	possible := limit != 0 && a.limits.evicts && f.backoff.Load() <= 0 && a.isRecovering() && n.Config().Compression
 	if !possible {
 		return f.runs.Load()
 	}
@@ -49,9 +49,9 @@ func (a *shardActor) wantsFitting() bool {
 	return f.runs.Load()
 }
 
-// recovers reports whether the actor is loading an RDB file or a snapshot, or replaying entries that predate this
+// isRecovering reports whether the actor is loading an RDB file or a snapshot, or replaying entries that predate this
 // process.
-func (a *shardActor) recovers() bool {
+func (a *shardActor) isRecovering() bool {
 	start := 1000 * (a.node.nodeActor.began + 1)
 	for _, s := range a.ownLogs {
 		if at := s.AppliedTime(); s.install != nil || at != 0 && at < start {
@@ -81,8 +81,8 @@ func (a *trainerActor) continueFitting(swept bool) bool {
 		a.awaitSweep(0)
 		return true
 	case tight && counted > limit:
-		f.misses++
-		f.backoff.Store(f.misses * limit)
+		f.failures++
+		f.backoff.Store(f.failures * limit)
 	}
 	f.trained = false
 	f.tight.Store(tight)

@@ -26,12 +26,12 @@ type quotaActor struct {
 	heard  atomic.Pointer[[]heardReport] // each node's latest unexpired report, including ours; never nil
 	urgent atomic.Bool                   // an urgentReport is in the mailbox
 
-	limited    time.Duration // until when some member is known to have a maxmemory
-	sent       time.Duration // when the last report was sent
-	ticking    bool          // the periodic reportDue is scheduled
-	hurrying   bool          // an early reportDue is scheduled
-	nextUrgent bool          // the next report is urgent
-	stall      quota.Stall
+	activeUntil time.Duration // until when some member is known to have a maxmemory
+	sent        time.Duration // when the last report was sent
+	ticking     bool          // the periodic reportDue is scheduled
+	hurrying    bool          // an early reportDue is scheduled
+	nextUrgent  bool          // the next report is urgent
+	stall       quota.Stall
 }
 
 // heardReport is a report together with its sender. The zero ID means this node.
@@ -117,7 +117,7 @@ func (q *quotaActor) Receive(m quotaMessage) {
 		}
 		q.report(now)
 	}
-	if !q.ticking && now < q.limited {
+	if !q.ticking && now < q.activeUntil {
 		q.ticking = true
 		// Align the reports with the expiration cycle.
 		actor.After(q.node.sys, reportPeriod-now%reportPeriod, q.ref, quotaMessage(reportDue{}))
@@ -144,7 +144,7 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 		m.until = now + reportTTL
 		heard = append(heard, m)
 		if m.Limit != 0 {
-			q.limited = m.until + reportPeriod // one more tick is needed to drop the report
+			q.activeUntil = m.until + reportPeriod // one more tick is needed to drop the report
 		}
 	}
 	q.heard.Store(&heard)

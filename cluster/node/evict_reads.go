@@ -20,9 +20,9 @@ import (
 //	readLister --+--> readRelay ---------------------------> readRelay --+--> readLister
 
 const (
-	mostHeardLists = 64                   // lists of reads queued for an actor beyond this are dropped
-	gatherTime     = 5 * time.Millisecond // how long a period's first list waits for the other actors' lists
-	ledPart        = 3                    // a node usually leads 1/3 of its replicas, and only those get reads
+	mostHeardLists  = 64                   // lists of reads queued for an actor beyond this are dropped
+	gatherTime      = 5 * time.Millisecond // how long a period's first list waits for the other actors' lists
+	typicalReplicas = 3                    // a node usually leads 1/3 of its replicas, and only those get reads
 )
 
 // startReadRelay connects the shard actors to Ports.Hints.
@@ -70,7 +70,7 @@ func (l *readLister) tick() {
 	if !l.ticking {
 		l.buffer = nil
 	} else if l.buffer == nil {
-		l.buffer = make([]byte, 0, clienthints.MaxReadBytes/max(1, len(n.shards)/ledPart))
+		l.buffer = make([]byte, 0, clienthints.MaxReadBytes/max(1, len(n.shards)/typicalReplicas))
 	}
 	l.buffer = l.actor.space.TakeReads(l.time(), l.buffer)
 	if len(l.buffer) > 0 {
@@ -205,7 +205,7 @@ func (r *readRelay) distribute(list []byte) {
 		for read, key, rest := cache.CutRead(list); read != nil; read, key, rest = cache.CutRead(rest) {
 			owner := layout.Owner(layout.Shard(layout.Slot(key)))
 			if parts[owner] == nil {
-				parts[owner] = make([]byte, 0, len(list)/max(1, layout.Owners/(ledPart+1)))
+				parts[owner] = make([]byte, 0, len(list)/max(1, layout.Owners/(typicalReplicas+1)))
 			}
 			parts[owner] = append(parts[owner], read...)
 		}

@@ -30,9 +30,9 @@ type sweeps struct {
 
 // sweepBooking is the memory reservation of one client's sweep.
 type sweepBooking struct {
-	client  int64
-	bytes   int64
-	stepped time.Duration // when it last called Book or was given a turn
+	client     int64
+	bytes      int64
+	lastActive time.Duration // when it last called Book or was given a turn
 }
 
 // sweepMemory implements session.SweepMemory.
@@ -52,7 +52,7 @@ func (m sweepMemory) Book(client, bytes int64) (room, allowance int64) {
 		}
 	}
 	others := all.bytes.Add(bytes-s.bytes) - bytes
-	s.bytes, s.stepped = bytes, m.node.sys.Elapsed()
+	s.bytes, s.lastActive = bytes, m.node.sys.Elapsed()
 	for _, large := range all.turns {
 		if large == s {
 			return room, 0
@@ -99,13 +99,13 @@ func (all *sweeps) admit(turns int, now time.Duration) (clients []int64) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, s := range all.turns {
-		if now-s.stepped < stalledSweep {
+		if now-s.lastActive < stalledSweep {
 			turns--
 		}
 	}
 	for len(clients) < turns && len(all.waiting) > 0 {
 		s := all.waiting[0]
-		s.stepped = now
+		s.lastActive = now
 		all.waiting = all.waiting[1:]
 		all.turns = append(all.turns, s)
 		clients = append(clients, s.client)
