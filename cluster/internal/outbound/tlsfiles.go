@@ -91,17 +91,17 @@ func (f TLSFiles) read(own keyFiles) (tls.Certificate, *x509.CertPool, error) {
 }
 
 // intermediates returns the chain of cert's issuers, without the root.
-func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (chain [][]byte) {
+func intermediates(cert *x509.Certificate, authorities []*x509.Certificate) (chain [][]byte) {
 	for range authorities { // bounded, in case of a cycle
 		at := slices.IndexFunc(authorities, func(c *x509.Certificate) bool {
-			return bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil &&
+			return bytes.Equal(c.RawSubject, cert.RawIssuer) && cert.CheckSignatureFrom(c) == nil &&
 				time.Now().Before(c.NotAfter)
 		})
 		if at < 0 || bytes.Equal(authorities[at].RawSubject, authorities[at].RawIssuer) {
 			break
 		}
-		last = authorities[at]
-		chain = append(chain, last.Raw)
+		cert = authorities[at]
+		chain = append(chain, cert.Raw)
 	}
 	return chain
 }

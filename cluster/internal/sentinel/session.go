@@ -64,7 +64,7 @@ func (s *Session) Run(v *view.View, args [][]byte, out *resp.Reply) {
 		out.Error(fmt.Sprintf("ERR unknown command '%.128s': this is the sentinel-port, and SENTINEL GET-MASTER-ADDR-BY-NAME returns the port for keys", args[0]))
 	case len(args) < c.words:
 		out.Error("ERR wrong number of arguments for '" + r.name + "' command")
-	case s.listens() && !c.subscriber:
+	case s.subscribedInRESP2() && !c.subscriber:
 		out.Error("ERR Can't execute '" + r.name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
 	default:
 		c.run(s, r)
@@ -107,7 +107,7 @@ func (s *Session) proto() int8 {
 func (s *Session) subscriptions() int { return len(s.channels) + len(s.patterns) }
 
 // subscribedInRESP2 reports whether the client is subscribed in RESP2, where it cannot tell replies from messages.
-func (s *Session) listens() bool { return !s.resp3 && s.subscriptions() > 0 }
+func (s *Session) subscribedInRESP2() bool { return !s.resp3 && s.subscriptions() > 0 }
 
 // sentinel: SENTINEL subcommand [argument ...]
 func (s *Session) sentinel(r *request) { r.Sentinel(r.args, r.out) }
@@ -204,7 +204,7 @@ func (s *Session) ping(r *request) {
 	switch message := r.args[1:]; {
 	case len(message) > 1:
 		r.out.Error("ERR wrong number of arguments for 'ping' command")
-	case s.listens():
+	case s.subscribedInRESP2():
 		r.out.Array(2)
 		r.out.BulkString("pong")
 		r.out.Bulk(slices.Concat(message...))

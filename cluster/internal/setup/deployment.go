@@ -67,11 +67,11 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 			d.lines = append(d.lines, line)
 		}
 	}
-	if first && d.mode != "" && cfg.SpreadList() != "" && d.given("pipeline-order") == "" {
+	if first && d.mode != "" && cfg.SpreadList() != "" && d.setting("pipeline-order") == "" {
 		d.lines = append(d.lines, config.Pair{Name: "pipeline-order", Value: string(config.OrderOfHome)})
 	}
 	// Predis refuses to read from a replica that reports the role master.
-	if first && cfg.SentinelPort != 0 && d.given("follower-role") == "" {
+	if first && cfg.SentinelPort != 0 && d.setting("follower-role") == "" {
 		d.lines = append(d.lines, config.Pair{Name: "follower-role", Value: "slave"})
 	}
 	targets := cfg.Join
@@ -155,7 +155,7 @@ func (d deployment) neighbours(n node) []node {
 }
 
 // setting returns the value of an additional setting, or "".
-func (d deployment) given(name string) (value string) {
+func (d deployment) setting(name string) (value string) {
 	for _, line := range d.lines {
 		if line.Name == name {
 			value = line.Value
@@ -168,7 +168,7 @@ func (d deployment) given(name string) (value string) {
 func (n node) address() string { return net.JoinHostPort(n.host, n.port) }
 
 // hasCustomPeerPort reports whether the cluster port is not the default.
-func (n node) hasOwnPeerPort() bool {
+func (n node) hasCustomPeerPort() bool {
 	return config.PeerAddress(n.address()) != net.JoinHostPort(n.host, n.peerPort)
 }
 
@@ -185,7 +185,7 @@ func (n node) isIPv6() bool { return strings.Contains(n.host, ":") }
 func joinList(nodes []node) string {
 	var all []string
 	for _, n := range nodes {
-		if n.hasOwnPeerPort() {
+		if n.hasCustomPeerPort() {
 			all = append(all, n.address()+"@"+n.peerPort)
 		} else {
 			all = append(all, n.address())
@@ -238,7 +238,7 @@ func (d deployment) mistakes(n node, cfg *config.Config) (all []string) {
 	if len(d.nodes) > 1 && cfg.AvailabilityZone != "" {
 		all = append(all, "all nodes have the same availability-zone"+each)
 	}
-	if cfg.HTTPPort != 0 && d.given("http-port") != "" && len(d.neighbours(n)) > 1 {
+	if cfg.HTTPPort != 0 && d.setting("http-port") != "" && len(d.neighbours(n)) > 1 {
 		all = append(all, "several nodes on one machine have the same http-port, so only one of them can start"+each)
 	}
 	public := func(host string) bool { return !node{host: strings.TrimPrefix(host, "-")}.isLocal() }
@@ -310,12 +310,12 @@ func (d deployment) record() []byte {
 	if len(d.names) > 0 {
 		text += "tls-names " + strings.Join(d.names, ",") + "\n"
 	}
-	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
+	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.additionalLines())
 }
 
 // additionalLines formats the additional settings. The origin lines come last, because a setting such as ttl could be
 // mistaken for an option of an origin line above it.
-func (d deployment) furtherLines() string {
+func (d deployment) additionalLines() string {
 	var others, origins string
 	for _, line := range d.lines {
 		if text := line.Name + " " + line.Value + "\n"; line.Name == "origin" {
@@ -330,7 +330,7 @@ func (d deployment) furtherLines() string {
 // settings returns the contents of a node's duva.conf. The argument join holds the nodes for its join setting.
 func (d deployment) settings(n node, join []node, httpPort int) []byte {
 	preset := func(comment, name, value string) string {
-		if d.given(name) != "" {
+		if d.setting(name) != "" {
 			return ""
 		}
 		return comment + name + " " + value + "\n"
@@ -352,7 +352,7 @@ requirepass-file %s
 		certificateFile, keyFile, rootsFile, passwordFile)
 	text += preset("", "tls-auth-clients", "no")
 	text += preset("\n# HTTP port for the console, metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
-	if d.given("http-port") == "" { // the default port may be taken by redis_exporter
+	if d.setting("http-port") == "" { // the default port may be taken by redis_exporter
 		text += preset("# The leading dash lets the server start even if that port is in use.\n", "http-bind",
 			"-127.0.0.1")
 	}
@@ -361,7 +361,7 @@ requirepass-file %s
 			d.clusterLines(n, join) + "\n"
 	}
 	if len(d.lines) > 0 {
-		text += "\n# Additional settings.\n" + d.furtherLines()
+		text += "\n# Additional settings.\n" + d.additionalLines()
 	}
 	return []byte(text)
 }
@@ -370,7 +370,7 @@ requirepass-file %s
 func (d deployment) clusterLines(n node, join []node) string {
 	text := fmt.Sprintf("%s yes\njoin %s\ntls-cluster yes\ncluster-secret-file %s\ncluster-announce-ip %s",
 		d.mode, joinList(join), secretFile, n.host)
-	if n.hasOwnPeerPort() {
+	if n.hasCustomPeerPort() {
 		text += "\ncluster-port " + n.peerPort
 	}
 	return text

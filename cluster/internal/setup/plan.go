@@ -69,18 +69,18 @@ type planner struct {
 	random io.Reader
 	err    error
 
-	deployment deployment
-	known      []node // the nodes of this run and of the previous one
-	regroups   bool   // every node's join setting must be updated to list all current nodes
-	authority  authority
-	originals  map[string][]byte // contents of the files that are copied to several folders, by name
+	deployment  deployment
+	known       []node // the nodes of this run and of the previous one
+	updateJoins bool   // every node's join setting must be updated to list all current nodes
+	authority   authority
+	originals   map[string][]byte // contents of the files that are copied to several folders, by name
 }
 
 // makePlan returns the files that must be written to dir to satisfy the flags in cfg.
 func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (plan, error) {
 	p := &planner{dir: dir, now: now, random: random}
 	first := !p.has(recordFile)
-	earlier, err := p.settle(cfg, first)
+	earlier, err := p.resolveDeployment(cfg, first)
 	if err = cmp.Or(p.err, err); err != nil {
 		return plan{}, err
 	}
@@ -98,9 +98,9 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	// left, so that the nodes in the old list can no longer create a cluster.
 	stay := earlier.common(d)
 	p.known = slices.Concat(earlier.nodes, d.nodes)
-	p.regroups = p.grows || len(stay) < len(earlier.nodes)
+	p.updateJoins = p.grows || len(stay) < len(earlier.nodes)
 	join := stay
-	if p.regroups {
+	if p.updateJoins {
 		join = d.nodes
 	}
 	finished := p.has(path.Join(clientFolder, passwordFile))
@@ -111,13 +111,13 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 		o.isNew = !finished && !renewed && o.changed == "" || !slices.Contains(stay, n)
 		p.nodes = append(p.nodes, o)
 	}
-	if p.regroups || len(stay) != len(d.nodes) || len(d.names) != len(earlier.names) {
+	if p.updateJoins || len(stay) != len(d.nodes) || len(d.names) != len(earlier.names) {
 		p.write(recordFile, d.record())
 	}
 	if len(d.nodes) == 2 && p.writes(recordFile) {
 		p.warn(config.TwoNodesWarning)
 	}
-	p.mutual = !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
+	p.mutual = !strings.EqualFold(cmp.Or(d.setting("tls-auth-clients"), "no"), "no")
 	if p.mutual {
 		p.planCertificate(clientKeyFile, clientCertificateFile, nil)
 	}
@@ -128,7 +128,7 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 
 // resolveDeployment sets p.deployment, and returns the deployment from earlier runs. On the first run, they are the
 // same.
-func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, err error) {
+func (p *planner) resolveDeployment(cfg *config.Config, first bool) (earlier deployment, err error) {
 	asked, err := describe(cfg, first)
 	if err != nil {
 		return earlier, err

@@ -33,7 +33,7 @@ func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
 }
 
 // unknownTargets returns the addresses in a node's join setting that belong to neither this run nor the previous one.
-func (p *planner) ownTargets(n node) []string {
+func (p *planner) unknownTargets(n node) []string {
 	targets := p.values(n, joinLine)
 	if len(targets) == 2 && !strings.Contains(targets[1], ":") { // a host and a port, as in replicaof
 		targets = []string{net.JoinHostPort(targets[0], targets[1])}
@@ -61,13 +61,13 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 		}
 		return ""
 	}
-	own := p.ownTargets(n)
+	own := p.unknownTargets(n)
 	if len(own) > 0 {
 		p.warn(fmt.Sprintf("the join setting in %s lists %s, which --init does not know about. Keep your own entries "+
 			"in the file on that machine too, but remove any node that has left the cluster, or a restore will wait "+
 			"for it", name, strings.Join(own, " ")))
 	}
-	if !p.regroups {
+	if !p.updateJoins {
 		return ""
 	}
 	old, err := p.read(name)
@@ -126,7 +126,7 @@ func (p *planner) copyNamedFiles(n node) {
 
 // notInherited lists the settings that new nodes do not inherit from an existing server, in addition to the reserved
 // ones.
-var ofMachine = strings.Fields(`bind port dir http-port http-bind availability-zone logfile pidfile unixsocket
+var notInherited = strings.Fields(`bind port dir http-port http-bind availability-zone logfile pidfile unixsocket
 	requirepass replicated cluster join`)
 
 // inherit takes the additional settings from the duva.conf of a server that is becoming a cluster. If the new nodes did
@@ -149,10 +149,10 @@ func (p *planner) inherit(server node) error {
 		d.bind = nil
 	}
 	d.lines = slices.DeleteFunc(slices.Clone(d.lines), func(line config.Pair) bool {
-		return !slices.Contains(ofMachine, line.Name) || line.Name == "bind" && d.bind == nil
+		return !slices.Contains(notInherited, line.Name) || line.Name == "bind" && d.bind == nil
 	})
 	for _, line := range cfg.Init.Lines {
-		if !slices.Contains(ofMachine, line.Name) && !slices.Contains(reserved, line.Name) {
+		if !slices.Contains(notInherited, line.Name) && !slices.Contains(reserved, line.Name) {
 			d.lines = append(d.lines, line)
 		}
 	}

@@ -66,7 +66,7 @@ func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 		return nil, err
 	}
 	if q, err = shape(get, s.As, deadline, d.columns); err == nil {
-		q.further, q.warning = 1, sqlrows.EqualNames(names)
+		q.further, q.warning = 1, sqlrows.DuplicateColumn(names)
 	}
 	return q, err
 }

@@ -18,13 +18,13 @@ const (
 type Lag struct {
 	limit time.Duration
 
-	current time.Duration // all changes before this time have been reported
-	probed  time.Duration // when the last probe began
-	owed    time.Duration // when the first probe since the last successful one began; valid if pending is set
-	took    time.Duration // duration of the last successful probe
-	purged  time.Duration // when the last purge began
+	current      time.Duration // all changes before this time have been reported
+	probed       time.Duration // when the last probe began
+	pendingSince time.Duration // when the first probe since the last successful one began; valid if pending is set
+	took         time.Duration // duration of the last successful probe
+	purged       time.Duration // when the last purge began
 
-	probing, owes, purging bool
+	probing, pending, purging bool
 }
 
 // NewLag returns a Lag for an origin that has no cached keys yet.
@@ -35,11 +35,11 @@ func NewLag(limit, now time.Duration) *Lag {
 // Step reports whether to start a probe or a purge now. down means that loads are failing. One purge is then enough,
 // because no new values enter the cache, and the stale option governs the old ones.
 func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
-	probe = !l.probing && (l.owes || now-l.probed >= probePeriod)
+	probe = !l.probing && (l.pending || now-l.probed >= probePeriod)
 	if probe {
 		l.probing, l.probed = true, now
-		if !l.owes {
-			l.owes, l.owed = true, now
+		if !l.pending {
+			l.pending, l.pendingSince = true, now
 		}
 	}
 	purge = !l.purging && l.expires(max(l.current, l.purged), now) && !(down && l.purged > l.current)
@@ -56,7 +56,7 @@ func (l *Lag) expires(validAt, now time.Duration) bool { return now+Tick-validAt
 func (l *Lag) Probed(now time.Duration, err error) {
 	l.probing = false
 	if err == nil {
-		l.current, l.took, l.owes = l.probed, now-l.probed, false
+		l.current, l.took, l.pending = l.probed, now-l.probed, false
 	}
 }
 
@@ -66,8 +66,8 @@ func (l *Lag) Purged() { l.purging = false }
 // Behind returns how long it takes for a change to invalidate its key, and whether that is late enough to cause purges.
 func (l *Lag) Behind(now time.Duration) (by time.Duration, late bool) {
 	by = l.took
-	if l.owes {
-		by = max(by, now-l.owed)
+	if l.pending {
+		by = max(by, now-l.pendingSince)
 	}
 	// Slow probes run back to back, so a change can take two probes to be confirmed.
 	return by, l.expires(l.current, now) || l.expires(0, 2*l.took)

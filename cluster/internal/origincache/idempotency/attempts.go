@@ -13,7 +13,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// conflictTimeout is how long a write is retried after a Conflict that may mean "still in progress". After that the
+// patience is how long a write is retried after a Conflict that may mean "still in progress". After that the
 // write is refused, so that a real conflict cannot block the queue.
 const patience = 30 * time.Second
 

@@ -25,7 +25,7 @@ type history struct {
 func (h *history) take(owner string, at int, keys int64) Name {
 	name := NewCatalog(h.files).Next(owner, hour(at), 7)
 	m := Manifest{Content: Content{name.Data(), keys}}
-	m.Follow(h.last)
+	m.InheritLoss(h.last)
 	h.files, h.last = append(h.files, name.Data(), name.Manifest()), m
 	for _, n := range NewCatalog(h.files).Expired(m, h.keep) {
 		h.files = slices.DeleteFunc(h.files, func(f string) bool { return f == n.Data() || f == n.Manifest() })

@@ -68,7 +68,7 @@ func (c Content) Time() time.Time {
 const lossTime = 7 * day
 
 // InheritLoss sets BeforeLoss from the previous backup's manifest, which is zero if there is none.
-func (m *Manifest) Follow(previous Manifest) {
+func (m *Manifest) InheritLoss(previous Manifest) {
 	held := previous.BeforeLoss
 	m.BeforeLoss = held
 	fell := previous.Keys > 0 && m.Keys <= previous.Keys/2

@@ -10,7 +10,7 @@ import (
 // an RDB file never reveals it.
 type Setup struct {
 	Users []Item `json:"users,omitempty"` // their rules include password hashes
-	// shared settings; --recover may list one several times, with each node's Start
+	// Settings holds the shared settings. --recover may list a setting several times, with each node's Start.
 	Settings []Item `json:"settings,omitempty"`
 
 	// StoredUsers means that the cluster stored its own users, so the configured users had no effect and their Start is
@@ -42,12 +42,12 @@ func Items(start, now map[string]string) (all []Item) {
 	return all
 }
 
-// Missing returns the items that a new server with the given startup values must restore.
+// ItemsToRestore returns the items that a new server with the given startup values must restore.
 //
 // If an item's startup value differs from its Start, someone has edited the configuration. The edit wins, so that a
 // backup doesn't revert a new password. However, if the configuration has no user except default, the other users are
 // assumed to have been lost with the disk, and are restored.
-func Lacking(items []Item, start map[string]string) []Item {
+func ItemsToRestore(items []Item, start map[string]string) []Item {
 	return slices.DeleteFunc(slices.Clone(items), func(item Item) bool {
 		own, has := start[string(item.Name)]
 		return Text(own) == item.Value || (has || len(start) > 1) && Text(own) != item.Start

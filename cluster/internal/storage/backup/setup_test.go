@@ -14,12 +14,12 @@ func TestEditedSettingsWinOverTheBackup(t *testing.T) {
 		map[string]string{"same": "a", "changed": "b", "created": "b", "edited": "b", "removed": "a"})
 	start := map[string]string{"same": "a", "changed": "a", "deleted": "a", "edited": "c", "new": "c"}
 	want := []Item{{"changed", "a", "b"}, {"created", "", "b"}, {"deleted", "a", ""}}
-	assert.Equal(t, want, Lacking(items, start))
+	assert.Equal(t, want, ItemsToRestore(items, start))
 }
 
 func TestTheUsersOfALostFileComeBack(t *testing.T) {
 	users := map[string]string{"default": "a", "app": "b"}
-	assert.Equal(t, []Item{{"app", "b", "b"}}, Lacking(Items(users, users), map[string]string{"default": "a"}))
+	assert.Equal(t, []Item{{"app", "b", "b"}}, ItemsToRestore(Items(users, users), map[string]string{"default": "a"}))
 }
 
 func TestAUserKeepsAnyBytes(t *testing.T) {

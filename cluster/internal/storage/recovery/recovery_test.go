@@ -112,6 +112,6 @@ func TestTheSettingsHaveTheStartValuesOfAllLastMembers(t *testing.T) {
 	}
 	r.setup.cluster.Settings.List = texts
 	for start, restored := range map[string]int{"survivor": 1, "lost": 1, "former": 0, "edited": 0} {
-		assert.Len(t, backup.Lacking(r.sharedSettings(), map[string]string{"policy": start}), restored, start)
+		assert.Len(t, backup.ItemsToRestore(r.sharedSettings(), map[string]string{"policy": start}), restored, start)
 	}
 }

@@ -48,7 +48,7 @@ func (f Form) Check(columns []string) error {
 	case n == 0:
 		return refuse("the query returns no column with a value")
 	case f.JSON():
-		if problem := EqualNames(columns); problem != "" {
+		if problem := DuplicateColumn(columns); problem != "" {
 			return origin.Refused{Reason: problem}
 		}
 	case f.As == "zset" && n != 2:
@@ -63,7 +63,7 @@ func (f Form) Check(columns []string) error {
 const SecondRow = "the query returns several rows, and the value has only the first; add the option rows, or LIMIT 1"
 
 // DuplicateColumn returns the origin.Found.Warning for a query with two columns of the same name, or "".
-func EqualNames(columns []string) string {
+func DuplicateColumn(columns []string) string {
 	for i, name := range columns {
 		if slices.Contains(columns[:i], name) {
 			return fmt.Sprintf("the query has two columns named %s, so one hides the other; rename one with AS", name)

@@ -123,7 +123,7 @@ func (j *job) prepare(ctx context.Context) error {
 		return err
 	}
 	j.settle(ctx)
-	choice.Setup.Users = j.overrule(choice.Setup)
+	choice.Setup.Users = j.usersToRestore(choice.Setup)
 	refused, err := j.restoreSetup(ctx, choice.Setup)
 	j.prepared, j.doubts = err == nil, append([]string{choice.Doubt}, refused...)
 	return err

@@ -28,19 +28,19 @@ func (r *Restorer) keptSettings() keptItems {
 
 // keep replaces the file's contents with the items that the server's configuration is missing.
 func (k keptItems) keep(items []backup.Item) error {
-	items = backup.Lacking(items, k.own)
+	items = backup.ItemsToRestore(items, k.own)
 	if len(items) == 0 {
 		return vfs.Erase(k.disk, k.name)
 	}
 	for i := range items {
 		items[i].Start = backup.Text(k.own[string(items[i].Name)])
 	}
-	return writeNote(k.disk, k.name, items)
+	return writeJSON(k.disk, k.name, items)
 }
 
 // load returns the items in the file, after deleting any that have since been edited in the server's configuration.
 func (k keptItems) load() (items []backup.Item, err error) {
-	items, err = readNote[[]backup.Item](k.disk, k.name)
+	items, err = readJSON[[]backup.Item](k.disk, k.name)
 	if err != nil {
 		return nil, fmt.Errorf("%w; delete the file to start with only the server's own configuration", err)
 	}

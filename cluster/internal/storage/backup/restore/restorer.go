@@ -55,7 +55,7 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 		if err != nil || choice.File == "" {
 			return false, err
 		}
-		return true, writeNote(vfs.OS(cfg.Dir), datadir.Manifest, choice)
+		return true, writeJSON(vfs.OS(cfg.Dir), datadir.Manifest, choice)
 	})
 	if err != nil {
 		return fmt.Errorf("restore-from: %w", err)
@@ -81,7 +81,7 @@ func Ignored(cfg *config.Config, logged bool) string {
 }
 
 // readJSON decodes a file that holds either the backup chosen by Fetch or keptItems. A missing file is not an error.
-func readNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (content T, err error) {
+func readJSON[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (content T, err error) {
 	text, err := vfs.ReadFile(disk, name, 2*backup.MaxManifestBytes)
 	if err == nil {
 		err = json.Unmarshal(text, &content)
@@ -92,7 +92,7 @@ func readNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (cont
 	return content, nil
 }
 
-func writeNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string, content T) error {
+func writeJSON[T backup.Choice | []backup.Item](disk vfs.Disk, name string, content T) error {
 	text, err := json.Marshal(content)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func writeNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string, cont
 }
 
 func readChoice(cfg *config.Config) (backup.Choice, error) {
-	return readNote[backup.Choice](vfs.OS(cfg.Dir), datadir.Manifest)
+	return readJSON[backup.Choice](vfs.OS(cfg.Dir), datadir.Manifest)
 }
 
 func removeChoice(cfg *config.Config) error { return vfs.Erase(vfs.OS(cfg.Dir), datadir.Manifest) }

@@ -93,7 +93,7 @@ func TestTheUsersOfARecoveredClusterWinOverTheSettings(t *testing.T) {
 		s := backup.Setup{StoredUsers: tt.stored, StoredDefault: tt.storedDefault, Users: backup.Items(
 			map[string]string{"default": "on nopass"}, map[string]string{"default": tt.rules, "app": "on #2"})}
 		var got backup.Text
-		for _, user := range backup.Lacking(r.overrule(s), rulesOf(users)) {
+		for _, user := range backup.ItemsToRestore(r.usersToRestore(s), rulesOf(users)) {
 			got += user.Name + "=" + user.Value + ","
 		}
 		assert.EqualValues(t, tt.want, got, "%+v", tt)

@@ -58,12 +58,12 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	return err
 }
 
-// usersToRestore returns the users in s, prepared for backup.Missing.
+// usersToRestore returns the users in s, prepared for backup.ItemsToRestore.
 //
 // Users that the old cluster stored itself must override this server's configuration, as they would have when that
 // cluster restarted. So their Item.Start is set to this server's configured rules, and the configuration doesn't count
 // as edited. The exception is a stored default user that needs no password, which doesn't override one that does.
-func (r *Restorer) overrule(s backup.Setup) []backup.Item {
+func (r *Restorer) usersToRestore(s backup.Setup) []backup.Item {
 	if !s.StoredUsers {
 		return s.Users
 	}
@@ -109,13 +109,13 @@ func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []
 		r.Log.Info("restored from the backup", kind, string(name))
 		return nil
 	}
-	for _, item := range backup.Lacking(s.Settings, r.Config.Shared()) {
+	for _, item := range backup.ItemsToRestore(s.Settings, r.Config.Shared()) {
 		err = set("setting", item.Name, r.ShardOfEachLeader, "CONFIG", "SET", string(item.Name), string(item.Value))
 		if err != nil {
 			return nil, err
 		}
 	}
-	users := backup.Lacking(s.Users, rulesOf(r.Users))
+	users := backup.ItemsToRestore(s.Users, rulesOf(r.Users))
 	for _, item := range users {
 		err = set("user", item.Name, slices.Values([]int{0}), userCommand(item)...)
 		if err != nil {

@@ -27,7 +27,7 @@ func (r *Restorer) Standalone(ctx context.Context) error {
 		return r.restoreKept(ctx)
 	}
 	began := r.Node.Now()
-	choice.Setup.Users = r.overrule(choice.Setup)
+	choice.Setup.Users = r.usersToRestore(choice.Setup)
 	refused, err := r.restoreSetup(ctx, choice.Setup)
 	if err == nil {
 		err = cmp.Or(r.keptUsers().keep(choice.Setup.Users), r.keptSettings().keep(choice.Setup.Settings))

@@ -17,9 +17,9 @@ import (
 )
 
 // take takes a backup whose estimated size is sizeHint bytes.
-func (k *Keeper) take(ctx context.Context, about int64) error {
+func (k *Keeper) take(ctx context.Context, sizeHint int64) error {
 	name := k.catalog.Next(k.owner, k.now(), rand.Uint32())
-	m, err := k.write(ctx, name, about)
+	m, err := k.write(ctx, name, sizeHint)
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), store.CleanupTime)
 		defer cancel()
@@ -33,9 +33,9 @@ func (k *Keeper) take(ctx context.Context, about int64) error {
 }
 
 // write writes the RDB file, verifies it, and writes the manifest.
-func (k *Keeper) write(ctx context.Context, name backup.Name, about int64) (m backup.Manifest, err error) {
+func (k *Keeper) write(ctx context.Context, name backup.Name, sizeHint int64) (m backup.Manifest, err error) {
 	began, hash := time.Now(), sha256.New()
-	err = k.store.Put(ctx, name.Data(), about, func(w io.Writer) error {
+	err = k.store.Put(ctx, name.Data(), sizeHint, func(w io.Writer) error {
 		return k.source.Dump(ctx, io.MultiWriter(w, hash))
 	})
 	if err != nil {
@@ -48,7 +48,7 @@ func (k *Keeper) write(ctx context.Context, name backup.Name, about int64) (m ba
 	}
 	m.Millis = time.Since(began).Milliseconds()
 	m.Setup = k.source.Setup()
-	m.Follow(k.previous(ctx))
+	m.InheritLoss(k.previous(ctx))
 	return m, k.store.Put(ctx, name.Manifest(), 0, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 

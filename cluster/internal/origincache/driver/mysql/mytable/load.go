@@ -124,7 +124,7 @@ func (m *Mapping) Found(result mywire.Result, wildcards [][]byte, now time.Time)
 	}
 	f, err := r.found(m.settings.As)
 	if m.table == "" {
-		if f.Warning = sqlrows.EqualNames(namesOf(r.columns)); len(result.Rows) > 1 {
+		if f.Warning = sqlrows.DuplicateColumn(namesOf(r.columns)); len(result.Rows) > 1 {
 			f.Warning = strings.TrimPrefix(f.Warning+"; "+sqlrows.SecondRow, "; ")
 		}
 	}
