@@ -16,8 +16,8 @@ import (
 // maxHadUsersBytes limits the size of datadir.HadUsers. A larger file is not read, so deleted users go unreported.
 const maxHadUsersBytes = 16 << 20
 
-// ignoredUsers returns the users whose configuration has no effect, because the cluster's users take precedence. own
-// holds the users from the configuration.
+// ignoredUsers returns the users whose configuration has no effect, because the cluster's users take precedence. The
+// argument present holds the users in effect, and own holds those from the configuration.
 //
 // A user that the configuration has never defined is managed with ACL SETUSER, and is not reported. Deleting a user's
 // line, however, is meant to revoke that user, so a file in the data directory remembers each name until the cluster
@@ -32,7 +32,8 @@ func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotat
 	}
 	defined, changed := definedUsers(own, bare), changedUsers(present, own, r)
 	ownsDefault := n.ports.Cluster.OwnsDefault()
-	if !ownsDefault && !hasName(defined, acl.Default) { // requirepass still applies
+	// The cluster does not override the default user, so this node's requirepass setting still applies to it.
+	if !ownsDefault && !hasName(defined, acl.Default) {
 		changed = slices.DeleteFunc(changed, func(name string) bool { return name == acl.Default })
 	}
 	named := &n.nodeActor.watched.start.named
@@ -61,8 +62,8 @@ func rememberUsers(n *Node, users *acl.Users) {
 	}
 }
 
-// definedUsers returns the sorted names of the users that a configuration defines. own holds its users, and bare holds
-// the users that it would have without its aclfile and user lines.
+// definedUsers returns the sorted names of the users that a configuration defines. The argument own holds all of its
+// users, and bare holds the users that it would have without its aclfile and user lines.
 func definedUsers(own, bare *acl.Users) (names []string) {
 	for _, u := range own.All() {
 		if u.Name() != acl.Default || u.Rules() != bare.Default().Rules() {
@@ -82,8 +83,9 @@ type namedUsers struct {
 	known bool   // text is valid, or the configuration has no aclfile or user lines
 }
 
-// deleted returns the changed users that the configuration used to define but no longer does. It stores their names for
-// the next check, together with the defined ones. After a disk error, the next check retries.
+// deleted returns the users that were removed from the configuration, but are still in effect. It stores their names
+// for the next check, together with the names that the configuration defines now. After a disk error, the next check
+// retries. The argument changed lists the users that differ between the cluster and the configuration.
 //
 // If the earlier names are unknown, every user that the cluster has when the node becomes ready is assumed to have been
 // defined. A spurious warning does less harm than a revoked password that silently keeps working.
@@ -115,8 +117,8 @@ func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bo
 	return deleted
 }
 
-// add stores additional names. If the earlier names are unknown, it does nothing, and leaves that for deleted to
-// resolve.
+// add stores additional names. It does nothing while the earlier names are unknown, because a later check has to
+// reconstruct those first.
 func (nu *namedUsers) add(disk vfs.Disk, names []string) {
 	text, known, err := nu.load(disk)
 	if err != nil || !known {
@@ -130,8 +132,8 @@ func (nu *namedUsers) add(disk vfs.Disk, names []string) {
 	}
 }
 
-// load returns the stored names, one per line. They are unknown after a diskless node has started, or if the file is
-// empty, which is how release 0.10.0 wrote it.
+// load returns the stored names, one per line. They may be unknown on a diskless node that has just started. They are
+// also unknown if the file is empty, which is how release 0.10.0 wrote it.
 func (nu *namedUsers) load(disk vfs.Disk) (text string, known bool, err error) {
 	if disk == nil {
 		return nu.text, nu.known, nil

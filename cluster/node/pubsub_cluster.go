@@ -46,7 +46,7 @@ type (
 	}
 	audienceChanged broadcast.Audience
 	broadcastTick   struct{}
-	snapshotLoaded  broadcast.Place // the place of the last message in a replica's snapshot
+	snapshotLoaded  broadcast.Place // the log position of the last message in a replica's snapshot
 	broadcastFlush  struct{ done func() }
 	broadcastFollow struct {
 		causes []broadcast.Cause
@@ -105,7 +105,9 @@ func (b *broadcaster) usesHub() bool { return b.hub != nil && !b.audience.Older 
 // nil, it receives the total across all nodes (see broadcast.Hub.Publish).
 func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
 	m.Stream, m.Number = b.stream, b.sent.Last+1
-	if m.Causes = b.followed; len(m.Causes) > 0 { // the messages that m depends on may not have been delivered here yet
+	// The messages that m depends on may not have been delivered here yet, which would delay m. Its send time then
+	// shows whether a later message has overtaken it (see broadcast.Lead).
+	if m.Causes = b.followed; len(m.Causes) > 0 {
 		m.Sent = b.actor.node.sys.Elapsed()
 	}
 	here = b.Deliver(m)
@@ -146,7 +148,7 @@ func (b *broadcaster) spreadsShards() bool {
 	return n.beganReplicated() || n.shared.Spreads(n.shared.Routes())
 }
 
-// receive handles a message for the Hub.
+// receive handles a node actor message that is meant for the Hub or the Merger.
 func (b *broadcaster) receive(m nodeMessage) {
 	now := b.actor.node.sys.Elapsed()
 	if flush, ok := m.(broadcastFlush); ok && b.hub == nil {
@@ -238,9 +240,9 @@ func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p)
 // Coming implements broadcast.Ports.
 func (b *broadcaster) Coming(p broadcast.Place) bool { return b.merger.Coming(p) }
 
-// Replicates implements broadcast.Subscribers. It returns false below level.Pasts, so that no message waits for the
-// local replica there. That wait can be longer than the time for which older releases attach a message's causal
-// dependencies.
+// Replicates implements broadcast.Subscribers. A true result lets messages wait for the local replica. Below
+// level.Pasts it returns false, because older releases stop attaching a message's causal dependencies after a time that
+// such a wait could exceed.
 func (b *broadcaster) Replicates(shard uint32) bool {
 	routes := b.actor.node.shared.Routes()
 	if routes == nil || routes.Level < level.Pasts || int(shard) >= len(routes.Shards) {
@@ -295,12 +297,14 @@ func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 
 // Relayed implements broadcast.Ports.
 func (b *broadcaster) Relayed(m broadcast.Message) {
-	if !b.ReadLocally(m.Place.Shard) { // otherwise subscribers might not see the write yet
+	// With local reads, a subscriber could receive the message before the local replica has the write that published
+	// it.
+	if !b.ReadLocally(m.Place.Shard) {
 		b.expect(m, string(m.Text))
 	}
 }
 
-// expect passes the log's copy of a message to the Merger.
+// expect passes the Merger a message that came from a log entry, rather than from its publisher's stream.
 func (b *broadcaster) expect(m broadcast.Message, text string) {
 	m.Sent = b.actor.node.sys.Elapsed()
 	b.merger.Expect(m, text)
@@ -314,7 +318,7 @@ func (b *broadcaster) PushLogged(m broadcast.Message) {
 		}
 	}
 	b.Push(m)
-	// The leader may have died, so every replica relays the message, unless it is far behind.
+	// The leader may have died before it sent the message, so followers relay it too, unless they are far behind.
 	route := b.route(m.Place.Shard)
 	current := route.Held && b.Now()-m.Place.Time < broadcast.WaitTimeout.Milliseconds()
 	if route.Led || current {

@@ -20,7 +20,8 @@ import (
 func (a *nodeActor) publishEffect(m broadcast.Message, e *cache.Event) {
 	b := &a.broadcaster
 	if m.Place != (broadcast.Place{}) {
-		b.applied(m, e) // must come first: with reads local, this node's own message would wait for it
+		// This must come first. With --reads local, the Merger holds back a message until its entry has been applied.
+		b.applied(m, e)
 	}
 	if !sendsMessage(e) || a.node.reserves(m) {
 		return
@@ -75,16 +76,17 @@ func (p *entryPasts) of(n *Node, e *cache.Event) []byte {
 	return p.past
 }
 
-// omit handles a logged event that has no broadcast.Place. If it is a shard channel message that the proposer sends to
-// other nodes, the entry's later messages depend on it too. The entry's recorded dependencies do not include it, so
-// omit discards them.
+// omit handles a logged event that has no broadcast.Place. If the event is a shard channel message that goes to other
+// nodes, the entry's later messages must follow it. The dependencies recorded in the entry do not say so, so omit
+// discards them as incomplete.
 func (p *entryPasts) omit(n *Node, e *cache.Event) {
 	if e.Message == cache.ShardMessage && n.nodeActor.broadcaster.spreadsShards() {
 		p.entry, p.past = e.Logged, nil
 	}
 }
 
-// setPast attaches its entry's causal dependencies to m, unless the message has already arrived through its stream.
+// setPast gives m the causal dependencies of its log entry, unless the message has already arrived through its
+// publisher's stream.
 func (b *broadcaster) setPast(m *broadcast.Message, at messagePlace) {
 	if at.past != nil && !b.merger.Passed(at.place) {
 		m.SetPast(at.past, b.actor.node.sys.Elapsed())
@@ -104,8 +106,8 @@ func (c *Client) withPast(commands []byte) []byte {
 	return slices.Insert(commands, 0, session.AppendPast(nil, past.Append(nil, now))...)
 }
 
-// followPast reports whether a forwarded round has to wait until this node has caught up with the messages of the
-// forwarding node. If so, Emit later calls endPrefetch.
+// followPast reports whether a forwarded round (a group of commands that run together) has to wait until this node has
+// caught up with the messages of the forwarding node. If so, it starts that wait, and Emit later calls endPrefetch.
 func (c *Client) followPast(w *work) bool {
 	if !c.sess.TakeNewPast() {
 		return false
@@ -122,9 +124,9 @@ func (c *Client) followPast(w *work) bool {
 
 const errNoTakeover = "its node has not confirmed in time that it keeps the order of messages"
 
-// awaitMessages reports whether the replies to the commands that just ran must be delayed. They wait either for other
-// nodes' subscriber counts, or until the forwarding node has ordered its future messages after the ones that these
-// commands published.
+// awaitMessages reports whether the replies to the commands that just ran must be delayed, and if so starts the wait.
+// They may have to wait for other nodes' subscriber counts, and for the forwarding node to order its future messages
+// after the ones that these commands published.
 func (c *Client) awaitMessages(w *work) (waits bool) {
 	if !w.round.Publishes() || !c.node.Clustered() || w.sent {
 		return false
@@ -139,7 +141,8 @@ func (c *Client) awaitMessages(w *work) (waits bool) {
 		waits = true
 		c.join.Add(1)
 		c.node.pubsubQueue.put(broadcastHandover{broadcast.ParsePast(past, 0).Node, func(ok bool) {
-			// The forwarding node then disconnects its client, whose next message might otherwise overtake these.
+			// Without a confirmation, the client's next message might overtake these. Closing the connection makes the
+			// forwarding node disconnect that client.
 			if !ok {
 				w.round.Withhold()
 				c.Disconnect(errNoTakeover)
@@ -174,8 +177,8 @@ type heldMessage struct {
 // maxHeldBytes limits the messages buffered by an earlySubscriptions. Beyond it, the client is disconnected.
 const maxHeldBytes = 32 << 20
 
-// subscribeEarly reports whether a transaction has to wait for its early subscriptions to be set up. If so, Emit later
-// calls endPrefetch.
+// subscribeEarly starts setting up a transaction's early subscriptions, and reports whether the transaction has to wait
+// for that. If so, Emit later calls endPrefetch.
 func (c *Client) subscribeEarly(w *work) bool {
 	if !w.round.Subscribes() || w.early != nil || w.round.Together().First == nil {
 		return false

@@ -55,7 +55,7 @@ func NewOffline(shape Shape, shard int) (*Offline, error) {
 	}
 	cfg.Shards, cfg.Databases, cfg.MaxMemory, cfg.Save = max(shape.Shards, 1), shape.Databases, 0, nil
 	cfg.Compression = true     // uncompressed, the data of a node that used compression may not fit in RAM
-	cfg.RDBCompression = false // would prolong the outage
+	cfg.RDBCompression = false // compressing the dump would prolong the outage
 	o := &Offline{shard: shard, panicked: make(chan error, 1)}
 	ports := Ports{Cores: 1, Disk: vfs.Discard, Witness: &o.applying}
 	switch {
@@ -111,7 +111,8 @@ func (o *Offline) Apply(entries []Entry) (flushes []cache.Millis, err error) {
 	return o.applying.flushes, err
 }
 
-// Descend splits the shard repeatedly until it reaches the descendant to, and deletes the keys in all other slots.
+// Descend turns the shard into the given descendant by splitting it repeatedly, and deletes the keys in all other
+// slots.
 func (o *Offline) Descend(to int) error {
 	if to == o.shard {
 		return nil

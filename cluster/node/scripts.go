@@ -17,8 +17,8 @@ import (
 	"duva/resp"
 )
 
-// A script runs on a shard actor, without the node actor's token. This file provides the information about the rest of
-// the node that a script can get from there.
+// A script runs without the node actor's token, so it cannot use that actor's state. This file gives scripts
+// information about the rest of the node, such as INFO sections and Pub/Sub channels.
 
 // serveScripts connects the script store to the node.
 func (n *Node) serveScripts() {
@@ -43,7 +43,8 @@ func (n *Node) serveScripts() {
 	}
 }
 
-// newEngine returns a shard actor's script engine (see script.NewEngine), which reports missed keys to the findings.
+// newEngine returns a shard actor's script engine (see script.NewEngine). If a script's scan cannot see all keys, the
+// engine records that for the node's findings.
 func (n *Node) newEngine(bounded bool) *script.Engine {
 	engine := script.NewEngine(n.shared.Scripts, bounded)
 	engine.MissedKeys = func(failed bool) {
@@ -129,9 +130,9 @@ func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
 	return kept.list
 }
 
-// A script cannot wait for other actors or nodes. If the scripts in a round of commands call INFO, or count subscribers
-// in a cluster that looks like one server, the round therefore prefetches those facts before it starts. Package session
-// calls them a briefing (see session.Round.Briefing).
+// A script cannot wait for other actors or nodes. So the node prefetches facts for scripts that call INFO, or that
+// count subscribers in a cluster that looks like one server. It does so before it starts their round (a group of
+// commands that run together). Package session calls these facts a briefing (see session.Round.Briefing).
 
 // countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. At level.Listeners
 // and above, it may be followed by the names in a script.ChannelQuery.
@@ -154,7 +155,7 @@ func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks boo
 	return script.ChannelQuery{All: len(call.Args) == 4, Names: sliceutil.Strings(call.Args[4:])}, true
 }
 
-// wholeRound stands for all batches of a round that has not started yet.
+// wholeRound is used in place of a batch index when the entire round is waiting to start.
 const wholeRound = -1
 
 // prefetchFacts starts collecting the facts that a round's scripts need, and reports whether there are any. If so, Emit
@@ -173,7 +174,7 @@ func (c *Client) prefetchFacts(w *work, batch int) bool {
 	return true
 }
 
-// endPrefetch starts the round, or continues the batch, once its facts have arrived.
+// endPrefetch starts a round, or resumes one of its batches, after the prefetch or other wait that delayed it.
 func (c *Client) endPrefetch(w *work) {
 	w.prefetching = false
 	w.round.Defer(c.node.now())
@@ -185,7 +186,8 @@ func (c *Client) endPrefetch(w *work) {
 	c.post(w, w.prefetchFor)
 }
 
-// collectFacts calls then with the INFO sections in want, and with the channels from all nodes that match q.
+// collectFacts fetches the given INFO sections, and the channels from all nodes that match q, and passes them to the
+// callback.
 func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(script.InfoSections, script.ChannelList)) {
 	a := n.nodeActor
 	collect := func() {
@@ -254,7 +256,8 @@ var scriptSections = []section{
 func (n *Node) infoForScript(call *cache.Call) {
 	w := &facts{process: n.ports.Process()}
 	text := string(n.nodeActor.writeSections(w, scriptSections, sliceutil.Strings(call.Args[1:])))
-	// At level.Briefings and above, any other sections that a script uses are prefetched.
+	// An empty result means that the script asked only for other sections. At level.Briefings and above, those would
+	// have been prefetched if they existed, so this is not an error.
 	if text != "" || n.level() >= level.Briefings {
 		call.Reply.Verbatim("txt", text)
 		return
@@ -262,7 +265,7 @@ func (n *Node) infoForScript(call *cache.Call) {
 	call.Reply.Error("ERR INFO in a script has only the sections server, memory, replication, cpu, commandstats, errorstats and cluster")
 }
 
-// infoMemoryLimit writes those fields of the Memory section that shard actors publish.
+// infoMemoryLimit writes those fields of the Memory section that can be read without any actor's token.
 func infoMemoryLimit(a *nodeActor, w *facts) {
 	cfg := a.node.Config()
 	w.add("used_memory", a.node.memory.total())

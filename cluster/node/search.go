@@ -15,16 +15,18 @@ import (
 	"duva/resp"
 )
 
-// The node that receives a search scatters it to the leaders of all shards, and merges their results on its node actor:
+// The node that receives a search scatters it to all shards, and merges their results on its node actor. Each shard is
+// searched on its leader, or on the local replica in a replicated cluster:
 //
-//	client --> node actor --+--> each shard actor: confirms its shards, then searches them in slices (shardScan)
+//	client --> node actor --+--> each shard actor: confirms its shards are current, then searches them (shardScan)
 //	                        +--> FT._PART SEARCH to each other leader, which does the same and returns a partial result
 //
 // All shards are searched concurrently. Those that have not answered are asked again, and after leaderWait the client
 // gets an error. It never gets a result that covers only some shards. If a shard splits before answering, its children
 // are asked instead.
 
-// query is one in-flight round of a search. It must not change until all shards have answered.
+// query describes one round of a search, which is one pass over all shards. Some searches need several rounds. A query
+// must not change until all shards have answered.
 type query struct {
 	args        [][]byte          // the command's arguments, valid until it has been answered
 	cmd         *cache.Command    // the command against which key permissions are checked
@@ -76,8 +78,8 @@ func (x *indexes) parsePart(args [][]byte) (q *query, digest string, shards []in
 	return q, string(args[0]), shards, nil
 }
 
-// search starts this round's search of some shards. It fails if q.index is nil, which means that the index does not
-// exist.
+// search returns a new cache.Search for the current round. It fails if q.index is nil, which means that the index does
+// not exist.
 func (q *query) search() (*cache.Search, error) {
 	if q.index == nil {
 		return nil, indexset.ErrUnknown
@@ -162,7 +164,8 @@ func (s *scatterGather) ask(shards []int) {
 	s.answered(lost, nil, errNobody)
 }
 
-// answerFor returns a callback that delivers the answer for shards. It must be called once, from any goroutine.
+// answerFor returns a callback that delivers the answer for shards. The callback must be called once, from any
+// goroutine.
 func (s *scatterGather) answerFor(shards []int) func(partial []byte, err error) {
 	return func(partial []byte, err error) { s.node.holdNode(0, func() { s.answered(shards, partial, err) }) }
 }
@@ -203,7 +206,8 @@ func (s *scatterGather) answered(shards []int, partial []byte, err error) {
 		return
 	}
 	now := s.node.sys.Elapsed()
-	if s.until == 0 || s.node.pauses.now() == session.PauseAll { // a pause blocks all reads, so restart the timeout
+	// The timeout starts after the first attempt. It restarts during CLIENT PAUSE ALL, which blocks all reads.
+	if s.until == 0 || s.node.pauses.now() == session.PauseAll {
 		s.until = now + s.node.leaderWait()
 	}
 	switch {
@@ -223,10 +227,11 @@ func (s *scatterGather) unanswered() error {
 	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v", s.missing[len(s.missing)-1], s.reason))
 }
 
-// shardScan searches some of an actor's shards, one after another and in slices. It is owned by that actor.
+// shardScan searches some of an actor's shards, one after another. It works in short time slices, so that other
+// commands can run in between. It is owned by that actor.
 //
-// In a cluster, each shard is confirmed once, up front. Confirming every slice would cost a round trip per 0.2 ms of
-// work.
+// In a cluster, it confirms that each shard is up to date only once, at the start. Doing so for every slice would cost
+// a round trip per 0.2 ms of work.
 type shardScan struct {
 	actor  *shardActor
 	search *cache.Search
@@ -253,7 +258,7 @@ func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err 
 	})
 }
 
-// slice runs the next slice.
+// slice searches for one time slice, and then either schedules the next slice or delivers the result.
 func (s *shardScan) slice() {
 	a := s.actor
 	a.adoptIndexes()

@@ -104,7 +104,8 @@ func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// ftDropIndex implements FT.DROPINDEX index. With the DD option, the session breaks the command into parts instead.
+// ftDropIndex implements FT.DROPINDEX index. For the DD option, the session first deletes the keys, and then runs this
+// command without DD.
 func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
 	emptyOption := len(call.Args) == 3 && len(call.Args[2]) == 0 // redis-py 4.6 to 5.3 sends "" in place of DD
 	if len(call.Args) > 2 && !emptyOption {

@@ -64,7 +64,8 @@ func ftAggregate(a *nodeActor, c *Client, call *cache.Call) {
 	})
 }
 
-// open registers a cursor, unless it fits in one page, and appends its first page to r.
+// open appends a cursor's first page to r, and registers the cursor if it has more pages. If that would exceed the
+// node's limits, it appends an error instead.
 func (cs *cursors) open(c *cursor, r *resp.Reply) {
 	if c.Ends() {
 		c.Read(r, 0)
@@ -82,7 +83,7 @@ func (cs *cursors) open(c *cursor, r *resp.Reply) {
 	if cs.byID == nil {
 		cs.byID = map[int64]*cursor{}
 	}
-	id := int64(1 + cs.node.sys.Uint64()>>12) // fits exactly in a double
+	id := int64(1 + cs.node.sys.Uint64()>>12) // small enough for clients that parse it as a float64
 	cs.byID[id] = c
 	cs.read(id, c, r)
 	if !cs.sweeping {

@@ -37,10 +37,12 @@ func (e *indexExpiry) observe() *indexset.Deadlines {
 	return &e.deadlines
 }
 
-// timeLeft returns how much longer this node wants to keep the index d, which may be nil.
+// timeLeft returns how much longer this node wants to keep an index. d may be nil.
 func (e *indexExpiry) timeLeft(d *indexset.Definition) time.Duration {
 	left, temporary := e.observe().Left(d, e.node.sys.Elapsed())
-	if !temporary { // the definitions are changing
+	// d is not a TEMPORARY index on this node right now, for example because it is being created or altered. Keep it
+	// for now.
+	if !temporary {
 		return expiryRetry
 	}
 	return left

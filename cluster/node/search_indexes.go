@@ -16,20 +16,20 @@ import (
 // stores them once for all nodes, and a standalone server keeps them in indexStore. Each shard builds the index
 // contents from its own keys.
 //
-// FT.CREATE may reply on one node before another node has the definition. Each command therefore refreshes the
+// FT.CREATE may reply on one node before another node has the definition. Most commands therefore refresh the
 // definitions first. Otherwise a search on the other node would fail with an unknown index.
 type indexes struct {
 	node   *Node
-	set    atomic.Pointer[indexset.Set] // nil if there has never been an index
+	set    atomic.Pointer[indexset.Set] // may be nil if there are no indexes
 	owners []ownedIndexes               // one element per shard actor, owned by that actor
 
 	cursors cursors
 	expiry  indexExpiry
 
-	// The remaining fields are owned by the node actor. Each client, and each search from another node, waits at most
-	// once.
+	// The remaining fields are owned by the node actor. The waiting list has at most one callback per client, and one
+	// per search from another node.
 	refreshing bool
-	waiting    []func(error) // wait for the next refresh, as the current one may predate their commands
+	waiting    []func(error) // callbacks for the next refresh; the current one may predate their commands
 }
 
 type ownedIndexes struct {
@@ -77,8 +77,7 @@ func (a *shardActor) buildSlice(now cache.Millis) {
 	}
 }
 
-// change replaces the definitions with the result of change, and then calls done. The caller must hold the node actor's
-// token.
+// change applies a change to the definitions, and then calls done. The caller must hold the node actor's token.
 func (x *indexes) change(change indexset.Change, done func(error)) {
 	if cluster := x.node.ports.Indexes; cluster != nil {
 		cluster.Change(change.Guarded(x.levelAllows), done)
@@ -140,8 +139,8 @@ func (x *indexes) refresh(then func(error)) {
 	x.awaitRefresh(refreshed)
 }
 
-// awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the
-// next one.
+// awaitRefresh passes the result of the next refresh to the callback. All commands that arrive during a refresh share
+// the next one.
 func (x *indexes) awaitRefresh(then func(error)) {
 	if x.waiting = append(x.waiting, then); !x.refreshing {
 		x.beginRefresh()

@@ -123,7 +123,7 @@ func (q *clientQuery) scatter() {
 	s.ask(q.node.RoutedLayout().Present())
 }
 
-// finish runs an aggregation's steps, in slices.
+// finish runs an aggregation's steps in short time slices, and then completes the query.
 func (q *clientQuery) finish() {
 	if q.result.Finish() {
 		q.done(nil)

@@ -126,15 +126,15 @@ func (s *logState) after(pause time.Duration, t task) {
 // continueOnWorker makes a worker goroutine handle a replica's message, after the messages that are already queued.
 //
 // Such a message usually runs on the goroutine that reads the connection from another node. A script that ran there for
-// seconds would cut off this node and all its shards. A shard actor therefore moves to a worker before it applies a
-// span that may stall, or runs the scripts of confirmed reads.
+// seconds would cut off this node and all its shards. A shard actor therefore moves to a worker before it applies log
+// entries that may take long, or runs read-only scripts that were waiting for a read confirmation.
 func (a *shardActor) continueOnWorker(shard int, m shardMessage) {
 	a.node.shardRefs[a.owner].Detach()
 	a.node.tellShard(shard, m)
 }
 
-// scriptsRunOnWorkers reports whether all long scripts run on workers, which is the case if every script has to wait
-// for a message from a replica.
+// scriptsRunOnWorkers reports whether all long scripts run on worker goroutines. With linearizable reads in a cluster,
+// every script first waits for a message from a replica, and then goes through continueOnWorker.
 func (n *Node) scriptsRunOnWorkers() bool {
 	return n.Clustered() && n.Config().Reads == config.ReadsLinearizable
 }

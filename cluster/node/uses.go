@@ -25,8 +25,8 @@ func evictsByUse(cfg *config.Config) bool {
 	return cfg.MaxMemoryPolicy != config.NoEviction && order != cache.AtRandom && order != cache.NearestDeadline
 }
 
-// withUses makes a newly started cut include its items' access history. As in Redis, it only does so if the eviction
-// policy needs it.
+// withUses makes a newly started cut (a point-in-time view of the keys) include its items' access history. As in Redis,
+// it only does so if the eviction policy needs it.
 func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	if evictsByUse(n.Config()) {
 		cut.KeepUses(n.now())
@@ -47,8 +47,9 @@ func portableUse(use rdb.Use) rdb.Use {
 // mixedUsesVersion is the release whose RDB files, under LHD, store a frequency instead of an idle time for some keys.
 const mixedUsesVersion = "0.9.0"
 
-// fromMixedUses derives the LHD age of a use from such a file. Frequencies 6 to 9 count the hits of a repeatedly used
-// key, and say nothing about its age. Such a key may be an active session, so we treat it as just used.
+// fromMixedUses derives the LHD age of a use from a file written by mixedUsesVersion. Frequencies 6 to 9 count the hits
+// of a repeatedly used key, and say nothing about its age. Such a key may be an active session, so we treat it as just
+// used.
 func fromMixedUses(use rdb.Use) rdb.Use {
 	use.HasTicks = use.HasTicks || use.Freq >= 6 && use.Freq <= 9
 	return use
@@ -91,8 +92,8 @@ func (a *shardActor) recallUses() {
 	}
 }
 
-// offerRecall passes a frame to its shard's actor. Each replica has at most one in flight. It is safe for concurrent
-// use.
+// offerRecall passes another node's request for access history, or its response, to the shard's actor. It needs no
+// limit, because each replica has at most one request in flight. It is safe for concurrent use.
 func (n *Node) offerRecall(shard int, from clienthints.NodeID, frame []byte) {
 	if n.layout.Names(shard) {
 		a := n.shards[n.layout.Owner(shard)]
@@ -107,7 +108,8 @@ func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte
 	}
 	n, s := a.node, a.ownLogs[i]
 	uses := func(dst []byte, cursor uint64) ([]byte, uint64) {
-		bytes := clienthints.MaxReadBytes / len(n.layout.Present()) // these lists share a connection with the logs
+		// All shards share one size limit, because their responses use the same connection as log replication.
+		bytes := clienthints.MaxReadBytes / len(n.layout.Present())
 		return a.space.AppendUses(dst, shard, cursor, bytes, n.now())
 	}
 	list := s.recall.HandleFrame(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)

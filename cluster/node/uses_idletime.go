@@ -6,16 +6,16 @@ import (
 	"duva/resp"
 )
 
-// Every replicated node serves reads, but reports at most some of those reads to the others. Before running a round
-// that contains OBJECT IDLETIME, a node therefore asks the others for those keys' idle times, and adopts the lowest.
-// Nodes that do not answer are ignored.
+// In a replicated cluster, every node serves reads, and does not hear of all the reads on the others. Before running
+// commands that include OBJECT IDLETIME, a node therefore asks the others for those keys' idle times, and adopts the
+// lowest. Nodes that do not answer are ignored.
 
 // idleTimeBatch limits the number of keys in one pipeline to a peer, because its replies are only read after all of it
 // has been sent.
 const idleTimeBatch = 1024
 
-// prefetchIdleTimes starts fetching the idle times that a round needs, and reports whether there are any. If so, Emit
-// later calls endPrefetch.
+// prefetchIdleTimes starts fetching the idle times that a round of commands needs from other nodes, and reports whether
+// it did. If so, Emit later calls endPrefetch.
 func (c *Client) prefetchIdleTimes(w *work) bool {
 	calls := c.sess.IdleTimeCalls(w.round)
 	if calls == nil || w.askedIdle || !c.node.Replicated() {
@@ -34,7 +34,7 @@ func (c *Client) prefetchIdleTimes(w *work) bool {
 	return true
 }
 
-// fetchIdleTimes queries one peer in batches, and then closes the line.
+// fetchIdleTimes queries one peer in batches, and then closes the connection to it.
 func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 	if len(calls) == 0 {
 		line.Close()
@@ -53,7 +53,8 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 		owner.schedule(func() {
 			for _, call := range batch {
 				v, n, err := resp.Decode(answer)
-				if err != nil || !c.node.Replicated() { // the line may have failed, or the shard may have split
+				// Stop if the connection has failed, or if the shard has split in the meantime.
+				if err != nil || !c.node.Replicated() {
 					break
 				}
 				answer = answer[n:]

@@ -153,8 +153,8 @@ var (
 	syncedReply = []byte("*2\r\n:1\r\n")
 )
 
-// syncCopies asks the other nodes to sync their logs, once some of them (copies) have received the writes. We do not
-// know which nodes those are, so each node that fails is assumed to be one of them.
+// syncCopies asks the other nodes to sync their logs. The argument copies is the number of nodes that have received the
+// writes. We do not know which nodes those are, so each node that fails is assumed to be one of them.
 func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
 	n, d := a.node, w.disks
 	conclude := func() {
@@ -183,7 +183,7 @@ func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
 // syncs holds the callbacks that are waiting for a log sync, at most one per client. It is owned by the node actor.
 type syncs struct {
 	running bool
-	next    []func(synced bool) // wait for the next sync, as the running one may predate their writes
+	next    []func(synced bool) // callbacks for the next sync; the running one may predate their writes
 }
 
 // syncLog syncs the log, and then calls done on the node actor.
