@@ -154,8 +154,8 @@ func (q *Queue) Clear() (freed int) {
 	return freed
 }
 
-// Audit recomputes the queue's memory, skipping shared messages that are already in seen, and adds its messages to
-// seen.
+// Audit recomputes the queue's memory. To count each shared message only once across queues, it skips those in the set
+// seen, and adds the others to that set.
 func (q *Queue) Audit(seen map[*Message]bool) (memory int) {
 	for _, piece := range q.own {
 		memory += len(piece)
