@@ -22,7 +22,7 @@ const (
 	maxDoublings = 4
 
 	// overheadBytes is the memory that a request needs in addition to its arguments, for its input buffer and its
-	// round.
+	// execution state.
 	overheadBytes = 40 << 10
 )
 
@@ -64,9 +64,9 @@ type Gate[C any] struct {
 	held    int64        // total bytes of holders
 	slow    int64        // the part of held that belongs to slow tickets
 
-	// lapses records how many bytes of slow tickets lapsed in each recent tick. The same amount of other slow tickets
-	// is exempt from the share. Otherwise every few stalled uploads in the queue would delay the rest by another
-	// slowTicks.
+	// lapses records how many bytes of slow tickets lapsed in each recent tick. Up to that many bytes of the current
+	// slow tickets are exempt from the share, which lets more requests in. Otherwise a queue of stalled uploads would
+	// advance by only one Share every slowTicks.
 	lapses [slowTicks]int64
 
 	// owed is the total size of the finished requests that bypassed the queue because they never called Ask. The same
@@ -75,7 +75,7 @@ type Gate[C any] struct {
 
 	abandoned int64 // see Figures
 	overdue   int64 // total bytes of overdue tickets
-	stalled   int   // ticks since a running request last finished
+	stalled   int   // ticks since a running request last finished, or since there were no holders
 	delays    int64 // see Figures
 }
 
