@@ -19,7 +19,7 @@ type Queue struct {
 	read, written int64  // file offsets
 }
 
-// Open creates a queue in a new file. If the file model exists, the new file gets the same permissions.
+// Open creates a queue in a new file. The argument model names another file, whose permissions are copied if it exists.
 func Open(disk vfs.Disk, name, model string) (*Queue, error) {
 	file, err := disk.OpenNew(name, model)
 	if err != nil {
