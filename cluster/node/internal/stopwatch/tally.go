@@ -19,8 +19,9 @@ type Tally struct {
 
 const stripes = 8 // must be a power of two
 
-// There are 8 buckets per doubling of the duration, so a percentile is overestimated by at most 1/8. The first 16
-// buckets are one unit wide. The last one nominally ends at 34 s, but also counts all longer durations.
+// The first 16 buckets are one unit wide. After that, there are 8 buckets per doubling of the duration, so a percentile
+// in that range is overestimated by at most 1/8. The last bucket nominally ends at 34 s, but also counts all longer
+// durations.
 const (
 	unit     = 1024 * time.Nanosecond
 	stepBits = 3
@@ -64,7 +65,7 @@ func (t *Tally) Totals() (sum Totals) {
 	return sum
 }
 
-// Since returns the totals of the requests that were recorded after the snapshot before.
+// Since returns the totals of the requests that were recorded between an earlier snapshot and t.
 func (t Totals) Since(before *Totals) Totals {
 	t.Requests -= before.Requests
 	for b, n := range before.counts {
@@ -76,7 +77,8 @@ func (t Totals) Since(before *Totals) Totals {
 	return t
 }
 
-// Percentile returns an upper bound for the given latency percentile, or 0 if there are no requests.
+// Percentile returns the given latency percentile, rounded up to the end of its bucket and capped at 34 s. It returns 0
+// if there are no requests.
 func (t *Totals) Percentile(percent float64) time.Duration {
 	remaining := int64(math.Ceil(percent * float64(t.Requests) / 100))
 	for b, n := range t.counts {
