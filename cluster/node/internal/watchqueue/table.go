@@ -125,7 +125,7 @@ func (t *Table) Tick(now time.Duration) {
 	})
 }
 
-// endTurn passes the turn to the next client.
+// endTurn passes the turn to the next client, or closes the queue after maxUnused turns without a write.
 func (c *queue) endTurn(changed bool, now time.Duration) {
 	c.holder = 0
 	c.unused++
