@@ -44,7 +44,7 @@ func (n *Notices) connect() {
 	})
 }
 
-// Cut drops the connection. after must call connect after a delay, to reconnect.
+// Cut drops the connection. It passes a function that reconnects to the callback, which must call it after a delay.
 func (n *Notices) Cut(after func(connect func())) {
 	if n.link == 0 {
 		return
