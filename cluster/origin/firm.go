@@ -15,7 +15,8 @@ type Firm struct {
 	overflow int64
 }
 
-// firmGraceMillis is how long a key stays in a Firm after it expires, so that the cache deletes the value first.
+// firmGraceMillis is the minimum time for which a Firm remembers an expired key, so that the cache deletes the value
+// first. It is also the minimum interval between purges.
 const firmGraceMillis = 10_000
 
 // NewFirm returns a Firm for one shard actor. owners is the number of actors, which share the limit on keys equally.
@@ -39,7 +40,8 @@ func (f *Firm) Add(hash uint64, deadline, now int64) {
 // Remove records that a key no longer has a hard TTL.
 func (f *Firm) Remove(hash uint64) { delete(f.deadlines, hash) }
 
-// Has reports whether a key that expires at deadline has a hard TTL.
+// Has reports whether a key that expires at deadline has a hard TTL. It may report false positives after the Firm has
+// overflowed.
 func (f *Firm) Has(hash uint64, deadline int64) bool {
 	_, ok := f.deadlines[hash]
 	return ok || deadline <= f.overflow

@@ -5,7 +5,8 @@ import "slices"
 // A refused write may be retried, but not after a newer write to its key, which it would overwrite. Several refused
 // writes to one key can be retried in their original order.
 
-// CanRetry reports whether no newer write to refused's key has reached the origin or is waiting to be sent.
+// CanRetry reports whether a refused write may be retried: no newer write to its key has reached the origin or is
+// waiting to be sent.
 func (b *Backlog) CanRetry(refused *Owed) bool {
 	newest := b.Newest(refused.Name)
 	return !refused.outdated && (newest == nil || newest.retried)
@@ -39,9 +40,9 @@ func (b *Backlog) overtake(arrived []*Owed) {
 	b.outdate(func(u *Owed) bool { return keys[string(u.Name)] })
 }
 
-// overtaken reports whether a newer write exists for again's key. again is a retried write that the origin has just
-// refused, in a batch whose last write has the number to. We can't tell from again.Number, because the retry renumbered
-// it.
+// overtaken reports whether there is a newer write to the key of a retried write that the origin has just refused
+// again. The second argument is the number of the last write in the refused batch. The retried write's own number
+// doesn't show its age, because the retry renumbered it.
 func (b *Backlog) overtaken(again *Owed, to uint64) bool {
 	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool { return !u.outdated && string(u.Name) == string(again.Name) })
 }

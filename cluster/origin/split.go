@@ -7,24 +7,25 @@ import (
 
 // When a shard splits, each child takes over the unsent writes to its keys. They keep their numbers, but get a new
 // outbox name, which is the name under which the origin counts the writes it has stored. That count is the outbox's
-// position. The origin may already have some of the writes, and a store from the parent's leader may still be in
-// flight. So a child first closes the parent's outboxes, by adding the constant closed to their positions. A late store
-// then fails, and each child can still read how far the parent got.
+// position. The origin may already have some of the writes, and a store (a batch of writes) from the parent's leader
+// may still be in flight. So a child first closes the parent's outboxes, by adding a huge constant to their positions.
+// A late store then fails, and each child can still read how far the parent got.
 //
 // The newest outbox is closed first, because the parent's leader mistakes a closed outbox for a completed one, and must
 // not be able to move on to the next.
 
-// closed is greater than the position of any open outbox.
+// closed is added to an outbox's position to close it. It is greater than the position of any open outbox.
 const closed = 1 << 62
 
-// formerName is an outbox through which an ancestor shard may have sent writes, up to number last.
+// formerName is an outbox through which an ancestor shard may have sent writes, together with the number of its last
+// write.
 type formerName struct {
 	Name
 	last uint64
 }
 
-// Part returns the Backlog for the child shard numbered child. It holds the unsent and refused writes to the keys for
-// which has is true.
+// Part returns the Backlog for a child shard. It holds the unsent and refused writes to the child's keys, which the
+// callback selects.
 func (b *Backlog) Part(child int, has func(key []byte) bool) *Backlog {
 	part := NewBacklog()
 	part.Stored, part.Last = b.Stored, b.Last

@@ -6,8 +6,9 @@ import (
 	"duva/config"
 )
 
-// Deadline returns when a loaded value expires in the cache, or 0 for never. line is the key's origin. Unless the time
-// must be exact, seed shortens the TTL by up to 10%, so that keys loaded together don't all expire together.
+// Deadline returns when a loaded value expires in the cache, or 0 for never. The argument line is the origin's
+// configuration. Unless the time must be exact, seed shortens the TTL by up to 10%, so that keys loaded together don't
+// all expire together.
 func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	ttl := f.TTL
 	switch {
@@ -32,8 +33,8 @@ func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	return now + max(1, ttl.Milliseconds())
 }
 
-// Final reports whether a key from a Redis origin expires there within the origin's ttl option. It then expires at the
-// same time in the cache, and is not refreshed ahead of time.
+// Final reports whether a key from a Redis origin has its own TTL there, which the origin's ttl option does not
+// shorten. The key then expires at the same time in the cache, and is not refreshed ahead of time.
 func (f *Found) Final(line *config.Origin) bool {
 	return f.Dump != nil && f.TTL > 0 && (line.TTL == 0 || f.TTL <= line.TTL)
 }
