@@ -11,7 +11,7 @@ import (
 
 // expectation is the precondition of a write that has an origin.Expected.
 type expectation struct {
-	row           // the old values; only cells with changes set are compared
+	row           // the old values; only the cells whose changes field is set are compared
 	exists, whole bool
 }
 
@@ -34,13 +34,15 @@ func (t *table) expectationOf(e *origin.Expected, hash bool) *expectation {
 		if given {
 			*c = memberCell(f, member)
 		}
-		known := hash || given || !f.filled // objects are cached as written, without defaults
+		// A JSON object is cached as the client wrote it. If it omits a column that has a default, that column's value
+		// is unknown.
+		known := hash || given || !f.filled
 		c.changes = known && !f.generated && f.plain != t.deadline && e.Uses([]byte(f.plain))
 	}
 	return x
 }
 
-// form returns a cache key that is the same for all expectations with the same SQL.
+// form describes the shape of the condition, without its values. It is part of the key in the statement cache.
 func (x *expectation) form() string {
 	if x == nil {
 		return ""
