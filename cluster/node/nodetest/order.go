@@ -14,14 +14,14 @@ import (
 type Order struct {
 	Keys []string
 
-	written  int            // the last version written
-	accepted int            // number of writes that returned OK before any other kind of reply
-	doubts   map[int]string // by write number, the violation to report if that write returns OK
+	written   int            // the last version written
+	accepted  int            // number of writes that returned OK before any other kind of reply
+	suspected map[int]string // by write number, the violation to report if that write returns OK
 }
 
 // NewOrder returns an Order with n keys of its own.
 func NewOrder(name string, n int) *Order {
-	o := &Order{doubts: map[int]string{}}
+	o := &Order{suspected: map[int]string{}}
 	for i := range n {
 		o.Keys = append(o.Keys, strconv.Itoa(i)+":"+name)
 	}
@@ -40,7 +40,7 @@ func (o *Order) Writes() (commands [][]string) {
 // Accepted records that the next write has returned OK.
 func (o *Order) Accepted() error {
 	o.accepted++
-	return o.verdict(o.accepted - 1)
+	return o.checkWrite(o.accepted - 1)
 }
 
 // Reads returns the commands of a reader.
@@ -57,16 +57,16 @@ func (o *Order) Saw(versions []int) error {
 		if versions[i] < versions[i-1] {
 			key := len(o.Keys) - 1 - i
 			missed := (versions[i-1]-1)*len(o.Keys) + key
-			o.doubts[missed] = fmt.Sprintf("%s had version %d, and then %s had version %d",
+			o.suspected[missed] = fmt.Sprintf("%s had version %d, and then %s had version %d",
 				o.Keys[key+1], versions[i-1], o.Keys[key], versions[i])
-			return o.verdict(missed)
+			return o.checkWrite(missed)
 		}
 	}
 	return nil
 }
 
-func (o *Order) verdict(write int) error {
-	if doubt := o.doubts[write]; doubt != "" && write < o.accepted {
+func (o *Order) checkWrite(write int) error {
+	if doubt := o.suspected[write]; doubt != "" && write < o.accepted {
 		return fmt.Errorf("a pipeline has taken effect out of order: %s", doubt)
 	}
 	return nil

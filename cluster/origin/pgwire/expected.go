@@ -70,12 +70,12 @@ func (x *expectation) appendArgs(args []Arg) []Arg {
 	return args
 }
 
-// broken returns an SQL condition that is true if the row is not as expected. Its parameters are numbered from
+// conflictCondition returns an SQL condition that is true if the row is not as expected. Its parameters start at
 // parameter+1. It locks the row, so it waits for any open transaction that has changed the row, and sees the outcome.
 //
 // A column is as expected if it matches the cached text, or the value that storing this text would produce: 1.5 matches
 // 1.50.
-func (x *expectation) broken(parameter int) string {
+func (x *expectation) conflictCondition(parameter int) string {
 	t := x.table
 	all := []string{"true"}
 	if t.deadline != "" {
@@ -115,6 +115,6 @@ func (t *table) failOnConflict(assignments []string) string {
 
 // del returns the statement that deletes the expected row.
 func (x *expectation) del() string {
-	broken := x.broken(2 * len(x.table.key))
+	broken := x.conflictCondition(2 * len(x.table.key))
 	return x.table.del(" AND (SELECT CASE WHEN " + broken + " THEN '" + conflictMark + "' ELSE '0' END::int) = 0")
 }

@@ -271,7 +271,7 @@ func (r *row) sql() string {
 	}
 	broken := ""
 	if r.expects != nil {
-		broken, onConflict = r.expects.broken(parameter), t.failOnConflict(conflicts)
+		broken, onConflict = r.expects.conflictCondition(parameter), t.failOnConflict(conflicts)
 	}
 	absent := "= 0"
 	if !r.inserts() {
