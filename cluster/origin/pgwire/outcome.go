@@ -61,7 +61,7 @@ func (r *row) returning() string {
 
 // outcome returns the statement's final SELECT. steps names the CTEs that modify the row. same holds the conditions
 // under which the row already has the new values, in which case a trigger may skip the update. broken is the result of
-// expectation.broken, or "". It is tested first, because the CTEs only run once their results are needed.
+// expectation.conflictCondition, or "". It is tested first, because the CTEs only run once their results are needed.
 //
 // FOR KEY SHARE skips a row that another transaction has just deleted. The write then counts as preceding the deletion.
 func (r *row) outcome(broken string, steps, same []string) string {
