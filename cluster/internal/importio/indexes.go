@@ -87,8 +87,8 @@ var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not
 // extras finds what FT.INFO does not show. It returns the aliases of the indexes, and lists their synonyms and
 // TEMPORARY options in lost, because this server does not support those.
 //
-// It relies only on what the module data of all versions have in common: names end with a zero byte, an index's flags
-// follow its name, and every alias appears among the names. To find out which names are aliases, it asks the source.
+// It relies only on what all versions of the module data have in common: strings end with a zero byte, an index's flags
+// follow its name, and every alias is stored as a string. To find out which strings are aliases, it asks the source.
 // See IndexFlags in RediSearch's src/spec.h, and IndexSpec_RdbSave.
 func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
 	aliases = map[string][]string{}
@@ -159,7 +159,8 @@ func fieldDefinition(field resp.Value) []string {
 	}
 	for rest := field.List[min(6, len(field.List)):]; len(rest) > 0; rest = rest[1:] {
 		switch word := wordOf(rest[0]); {
-		case word == "SEPARATOR" && len(rest) > 1 && len(rest[1].Text) == 0: // the default for JSON
+		// Omit an empty separator, which is the default for JSON.
+		case word == "SEPARATOR" && len(rest) > 1 && len(rest[1].Text) == 0:
 			rest = rest[1:]
 		default:
 			words = append(words, word)

@@ -48,7 +48,7 @@ func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
 }
 
 // checkIndexes returns an error if one of the FT.CREATE commands needs a name that is in use here and must not be
-// replaced.
+// replaced. For a restore with Skip, it only records the names that are in use.
 func (m *importing) checkIndexes(creates [][][]byte) error {
 	if len(creates) == 0 || m.changes { // a retry would find the names that the first attempt created
 		return nil
@@ -64,8 +64,9 @@ func (m *importing) checkIndexes(creates [][][]byte) error {
 	return live.checkConflicts(creates, m.source.Replace)
 }
 
-// checkConflicts returns an error for the first name that is already in use. With replace, an index may replace an
-// index, and an alias may replace an alias. An index cannot replace an alias, because it would only hide it.
+// checkConflicts returns an error for the first name that is already in use. If replace is set, an index may replace an
+// index, an alias may replace an alias, and all names of a replaced index count as free. An index cannot take the name
+// of any other alias, because the alias would be hidden rather than removed.
 func (live liveNames) checkConflicts(creates [][][]byte, replace bool) error {
 	stays := func(index string) bool {
 		replaces := func(create [][]byte) bool { return replace && string(create[1]) == index }

@@ -43,8 +43,8 @@ func (e *earlyCopies) flush() (err error) {
 	return err
 }
 
-// finish copies the remaining documents. It returns the stream offset after which no command is already reflected in a
-// copy.
+// finish copies the remaining documents, and returns the offset up to which the copies may already reflect the
+// replication stream.
 func (e *earlyCopies) finish() (offset int64, err error) {
 	if e.source == nil && len(e.waiting) == 0 {
 		return 0, nil

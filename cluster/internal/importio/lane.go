@@ -26,14 +26,14 @@ const (
 // lane is a pipelined connection to the server that runs the commands: a shard's leader, or this server if it is
 // standalone. If the leader changes, the lane connects to the new one and resends the rejected commands.
 //
-// If a connection ends while commands are in flight, it is unknown whether they took effect, so FINISH copies their
-// keys.
+// If a connection ends while commands are in flight, it is unknown whether they took effect, so they count as failed.
+// An import then copies their keys during FINISH, and a restore writes them again.
 type lane struct {
 	m     *importing
 	shard int
 
 	mu      sync.Mutex
-	moved   sync.Cond // signaled when any of the following fields changes
+	moved   sync.Cond // wakes the goroutines that wait for the following fields to change
 	next    []laneJob // commands not yet sent
 	out     []byte    // the encoded commands in next
 	db      int       // database that next leaves selected, or -1 for none
@@ -166,7 +166,8 @@ func (l *lane) run() {
 			}
 			continue
 		}
-		l.change(func() { l.sent, l.refused = withSelects(l.refused), nil }) // before read can see the connection end
+		// Put the rejected jobs back in flight before l.read starts, so that it fails them if the connection ends.
+		l.change(func() { l.sent, l.refused = withSelects(l.refused), nil })
 		l.m.srv.Group.Go(func() { l.read(c) })
 		l.write(c)
 		_ = c.Close()
@@ -280,8 +281,8 @@ func (l *lane) read(c *outbound.RedisConn) {
 		if moved {
 			job.slot = l.m.slotOf(job.args())
 		}
-		// A command with anySlot, such as a FLUSHALL meant for a single shard, is not retried on a shard that a split
-		// created, because no such shard can run it.
+		// Retry a command that was rejected with MOVED. The exception is a command with anySlot (such as a FLUSHALL
+		// meant for a single shard) on a shard that a split created, because no such shard can run it.
 		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) {
 			again = append(again, job)
 		} else {
@@ -298,7 +299,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 			l.moved.Broadcast()
 		}
 		l.mu.Unlock()
-		if len(c.In) == 0 { // otherwise another reply is already buffered
+		if len(c.In) == 0 { // wake the waiter only after the last buffered reply
 			outbound.Signal(l.m.moved)
 		}
 	}

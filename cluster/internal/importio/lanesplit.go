@@ -6,7 +6,7 @@ import (
 	"duva/resp"
 )
 
-// An import has a lane (a pipelined connection) for each of the cluster's initial shards. If a lane's shard splits, the
+// An import opens its lanes (pipelined connections) for the cluster's initial shards. If a lane's shard splits, the
 // lane keeps its connection as long as that node accepts all commands. After that, it hands its remaining commands to
 // new lanes for the child shards, and routes all later commands to them.
 
@@ -68,9 +68,9 @@ func (l *lane) childFor(args [][]byte) *lane {
 	return l.children[i]
 }
 
-// overtake fails the rejected jobs that must not be retried now that a later job has completed, because they would
-// run out of order, and returns the rest. A node may reject some commands and run others, because it became leader
-// in between, or because it leads only one of the shard's children.
+// overtake is called when a job completes while older ones are waiting to be retried. It fails the rejected jobs whose
+// retry would now run out of order, and returns the rest. A node may reject some commands and run others, because it
+// became leader in between, or because it leads only one of the shard's children.
 func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
 	if len(refused) == 0 || later.selects || later.checks {
 		return refused
@@ -82,7 +82,7 @@ func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
 	if !slices.ContainsFunc(refused, overtaken) {
 		return refused
 	}
-	var kept []laneJob // a new slice, because other goroutines read refused
+	var kept []laneJob // a new slice, because other goroutines still read the old one
 	for _, job := range refused {
 		if overtaken(job) {
 			l.m.replied(&job, "another command came first")

@@ -8,12 +8,13 @@ import (
 	"duva/cluster/importer"
 )
 
-// recopier copies keys from the source that were set aside because their commands could not run locally. It keeps the
-// copies in order with the replication stream (see importer.Plan.NextCopies), and is used only by apply.
+// If a key's command cannot run locally, the key is set aside. recopier fetches the current values of such keys from
+// the source, and keeps the copies in order with the replication stream (see importer.Plan.NextCopies). It is used only
+// by importing.apply.
 type recopier struct {
 	m      *importing
-	source *sourceConn // nil between passes
-	failed time.Time   // when the last batch failed, or zero if it succeeded
+	source *sourceConn // opened on demand; see endPass
+	failed time.Time   // time of the last failed batch; cleared by a success or a new request
 
 	request *copyRequest // the request in progress, or nil
 }
@@ -26,9 +27,11 @@ type copyRequest struct {
 	answered atomic.Bool
 }
 
-// run copies batches of keys. A copy may be ahead of the stream, which has been processed up to offset handled, so run
-// returns whenever the stream has to catch up first. If a batch fails, the pass ends, so that nobody waits for more
-// batches. FINISH will request a new pass and report any failure. An error from run ends the import.
+// run copies batches of keys. The argument is the offset up to which the stream has been processed. A copy may be ahead
+// of that, so run returns whenever the stream has to catch up first.
+//
+// A failed batch ends the pass over the keys, so that nobody waits for more batches. FINISH will request a new pass and
+// report any failure. An error from run ends the import.
 func (r *recopier) run(handled int64) error {
 	m := r.m
 	for {

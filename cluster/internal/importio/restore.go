@@ -23,7 +23,7 @@ type Restored struct {
 }
 
 // Restore writes the keys in a dump, and returns their counts. It changes nothing until the entire dump has been
-// received and checked. If a restore with Refuse fails after that, it deletes the keys that it created.
+// received and checked. If a restore with Refuse then fails to write all keys, it deletes the ones that it created.
 func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may node.Rights) (done Restored, err error) {
 	file, err := NewTempFile(s.Node.Config().Dir)
 	if err != nil {
@@ -39,7 +39,8 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.askTargetStats() // a server that does not answer now is later charged with all of its evictions
+	// If a server does not answer now, all of its past evictions will count against this restore.
+	before, _ := m.askTargetStats()
 	m.rights, err = may, before.otherOrigins
 	if err == nil {
 		err = m.loadAll(m.watch(file, size))
@@ -93,16 +94,17 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 	return m, err
 }
 
-// checkNoEvictions returns an error if any server has evicted keys since before was taken.
+// checkNoEvictions returns an error if a shard leader has evicted keys since the given statistics were collected.
 func (m *importing) checkNoEvictions(before targetStats) error {
-	now, _ := m.askTargetStats() // ignore a server that does not answer, because it failed only after it had all keys
+	// Ignore a server that does not answer now, because it has already acknowledged all of its keys.
+	now, _ := m.askTargetStats()
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
 	}
 	return nil
 }
 
-// undoTimeout is how long the cleanup after a failed restore waits without progress.
+// undoTimeout limits each wait during the cleanup after a failed restore.
 const undoTimeout = 10 * time.Second
 
 // undoRestore deletes the keys and indexes in a dump. None of them existed before the restore.
@@ -140,7 +142,9 @@ func (s *Server) undoRestore(dump *io.SectionReader) error {
 
 // loadAll loads a dump, and retries the keys whose commands failed.
 func (m *importing) loadAll(dump *io.SectionReader) error {
-	var leftBefore, left, last string // plan.Left accumulates skipped libraries and indexes across passes
+	// plan.Left accumulates the skipped libraries and indexes of all passes. Comparing it before and after the last
+	// pass shows whether that pass skipped any.
+	var leftBefore, left, last string
 	err := m.repeat(dump, func() error {
 		err := m.load(dump)
 		m.mu.Lock()

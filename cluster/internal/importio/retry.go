@@ -13,9 +13,9 @@ import (
 // keys halves.
 const restoreTries = 3
 
-// repeat runs pass over a dump until no key fails. Keys fail when leaders change or nodes die, which is to be expected
-// during a long restore. A retry writes only the failed keys, unless keys from earlier passes turn out to have been
-// lost.
+// repeat calls the pass function, which loads the dump, until no key fails or the retries run out (see restoreTries).
+// Keys fail when leaders change or nodes die, which is to be expected during a long restore. A retry writes only the
+// failed keys, unless keys from earlier passes turn out to have been lost.
 func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 	fewest, whole := 0, false
 	for tries := restoreTries; ; {
@@ -42,7 +42,9 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 		if tries == 0 {
 			return fmt.Errorf("some keys could not be written: %s", last)
 		}
-		m.only, m.source.Replace = failed, m.skips == nil // the keys may be partially written
+		// The failed keys may be partially written, so the retry replaces them. With Skip, each key is created
+		// atomically.
+		m.only, m.source.Replace = failed, m.skips == nil
 		m.srv.Log.Warn("retrying keys that failed to restore", "keys", len(failed), "error", last)
 	}
 }

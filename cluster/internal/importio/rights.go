@@ -21,7 +21,9 @@ var ErrRights = errors.New("NOPERM the user lacks a right")
 // source has indexes in addition to those in the dump.
 func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 	ofLibraries, ofIndexes := m.checkPermission("FUNCTION LOAD"), m.checkPermission("FT.CREATE")
-	if m.source.Replace && !m.changes { // a retry replaces only what the first attempt created
+	// Replacing an index drops it first. A retry needs no such permission, because it replaces only what the first
+	// attempt created.
+	if m.source.Replace && !m.changes {
 		ofIndexes = cmp.Or(ofIndexes, m.checkPermission("FT.DROPINDEX"))
 	}
 	if ofIndexes == nil && ofLibraries == nil || ofIndexes != nil && indexed {

@@ -17,7 +17,7 @@ import (
 // To replace a container or an index, a load first deletes it. A server that is out of memory would accept the deletion
 // but reject the new value, so this file checks for free memory in advance.
 
-// mayBeLost is included in the errors of a load that has started replacing keys.
+// mayBeLost is the warning for a load that fails after it has started replacing keys.
 const mayBeLost = "keys and indexes that were being replaced may be lost"
 
 // maxNumberLength is the length up to which a string may be stored more compactly as a number.
@@ -52,7 +52,8 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 			scarce[d] = r
 		}
 	}
-	if len(scarce) == 0 || m.changes { // a retry writes only some of the keys
+	// Skip the rest on a retry, which writes only some of the keys.
+	if len(scarce) == 0 || m.changes {
 		return nil
 	}
 	if err := m.countExisting(dump, demands); err != nil {
@@ -60,7 +61,9 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	}
 	for d, r := range scarce {
 		for _, other := range demands.written {
-			if other != d { // the server may also hold replicas of shards that shrink
+			// Count the memory that is freed on other leaders too, because this server may hold replicas of their
+			// shards.
+			if other != d {
 				r.free += max(0, other.freed-other.bytes)
 			}
 		}
@@ -76,8 +79,8 @@ func usageCommand(key []byte) [][]byte {
 	return [][]byte{[]byte("MEMORY"), []byte("USAGE"), key, []byte("SAMPLES"), []byte("0")}
 }
 
-// countExisting adjusts the demands for the existing keys that the load will replace or skip. If a server does not
-// answer for a key, the key is assumed to exist with the same size as in the dump.
+// countExisting adjusts the demands (the memory needed on each server) for the existing keys that the load will replace
+// or skip. If a server does not answer for a key, the key is assumed to exist with the same size as in the dump.
 func (m *importing) countExisting(dump *io.SectionReader, demands *demands) error {
 	if !m.source.Replace && m.skips == nil {
 		return nil
@@ -140,8 +143,8 @@ func (m *importing) minCompressed(dump *io.SectionReader, d *demand, limit int64
 	return gauge.MinCompressed()
 }
 
-// minBytes returns a lower bound on the uncompressed memory size of e, the item that in has just returned. The dump
-// must already have been checked.
+// minBytes returns a lower bound on the uncompressed memory size of e, which must be the reader's current item. The
+// dump must already have been checked.
 func minBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	sum := int64(len(e.Key))
 	add := func(text []byte) {
@@ -214,7 +217,8 @@ func (m *importing) roomFor(key []byte) room {
 	if !m.source.Replace {
 		return r
 	}
-	// A full server refuses even to queue a write. The transaction never runs, because the connection is closed.
+	// Probe with a write inside MULTI, because a full server refuses even to queue one. The transaction never runs,
+	// because the connection is closed.
 	if _, err = c.Ask("MULTI"); err == nil {
 		_, err = c.Ask("SETRANGE", string(key), "0", "")
 	}

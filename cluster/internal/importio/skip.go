@@ -45,7 +45,8 @@ func (m *importing) restored() Restored {
 	defer m.mu.Unlock()
 	done := Restored{Keys: m.keys - m.skipped, Skipped: m.skipped}
 	if m.skips != nil {
-		done.Existing = max(0, done.Keys-m.skips.created) // an expiring key may be created once per attempt
+		// The difference can be negative, because a key that expires between attempts is created more than once.
+		done.Existing = max(0, done.Keys-m.skips.created)
 		done.Keys -= done.Existing
 	}
 	return done

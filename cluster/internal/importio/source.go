@@ -157,7 +157,8 @@ func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error)
 	}
 }
 
-// receiveDump makes one attempt to store the dump in a file. lost reports whether err is a connection error.
+// receiveDump makes one attempt to store the dump in a file. lost reports whether err came from the connection or the
+// source, so that another attempt may succeed.
 func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost bool, err error) {
 	if c.queued {
 		if err := m.beginDump(c); err != nil {

@@ -15,7 +15,8 @@ const (
 
 var errSpool = errors.New("dir has no room for more: free some space, or choose a time with fewer writes")
 
-// TempFile is a private temporary file. It disappears when the process exits, if not before.
+// TempFile is a private temporary file. Where the system allows, it is unlinked at once, so that a crash leaves nothing
+// behind.
 type TempFile struct{ *os.File }
 
 // NewTempFile creates a TempFile in dir.
@@ -41,7 +42,7 @@ type Spool struct {
 	fileBytes int64
 
 	mu      sync.Mutex
-	more    sync.Cond   // signaled when there are bytes to read, or the spool is closed
+	more    sync.Cond   // wakes a blocked Read
 	files   []spoolFile // oldest first
 	waiting int64       // number of unread bytes
 	allowed int64       // bytes that may be written before fits is called again
@@ -54,8 +55,8 @@ type spoolFile struct {
 	read, written int64
 }
 
-// NewSpool returns an empty Spool. About once per MB written, it calls fits to check whether it may hold that many
-// unread bytes.
+// NewSpool returns an empty Spool. About once per MB written, the Spool calls fits with the number of unread bytes that
+// it would then hold, and rejects the write if fits returns false.
 func NewSpool(dir string, fits func(waiting int64) bool) *Spool {
 	s := &Spool{dir: dir, fits: fits, fileBytes: spoolFileBytes}
 	s.more.L = &s.mu

@@ -19,16 +19,17 @@ import (
 	"duva/resp"
 )
 
-// A large value of type stream, or any large container in a restore with Skip, is built piece by piece under a
-// temporary name and renamed once it is complete. This way no client can write between its pieces, and a failure leaves
-// no partial value that the next restore would skip.
+// Large streams, and other large containers in a restore with Skip, are normally built piece by piece under a temporary
+// name and renamed once they are complete. This way no client can write between the pieces, and a failure leaves no
+// partial value that the next restore would skip.
 
-// A single RESTORE is much faster than loading in pieces, but needs about three times the value's size in memory. So it
-// is used for values up to wholeBytes or the limit from RoomForRestore, and for larger ones only while the server has
-// plenty of free memory (see fitsWhole).
+// A single RESTORE is much faster than loading in pieces, but needs several times the value's size in memory. So it is
+// used for values up to wholeBytes or the limit from RoomForRestore, and for larger ones while the server has plenty of
+// free memory (see fitsWhole).
 const wholeBytes = 4 << 20
 
-// commandsOf returns the commands in a dump. Large containers are created by createStaged as they are read.
+// commandsOf returns the commands in a dump. Containers that need a temporary name are instead passed to createStaged
+// as they are read.
 func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.Dump {
 	cfg := m.srv.Node.Config()
 	whole, _ := m.srv.Node.RoomForRestore()
@@ -41,7 +42,8 @@ func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.D
 	})
 }
 
-// smallCommandsOf returns the commands in a dump, omitting those for large containers.
+// smallCommandsOf returns the commands in a dump, but skips large streams where possible instead of reading them into
+// memory.
 func smallCommandsOf(dump *io.SectionReader) *importer.Dump {
 	return importer.NewDump(rewound(dump), dump.Size(), false).Stage(importer.Staging{
 		File:    dump,
@@ -81,7 +83,8 @@ type stagedKey struct {
 	number int64    // the integer in the last reply
 }
 
-// createStaged creates a large container, and records the outcome as if it were a single RESTORE.
+// createStaged creates a large container, and records the outcome as if it were a single RESTORE. If it declines, the
+// caller must create the container with RESTORE.
 func (m *importing) createStaged(p *importer.Pieces) (declined bool, err error) {
 	restore := [][]byte{[]byte("RESTORE"), p.Item.Key, strconv.AppendInt(nil, p.Item.Deadline, 10), nil, []byte("ABSTTL")}
 	if m.written(p.Item.DB, restore) {
@@ -136,10 +139,11 @@ func (k *stagedKey) prepare() error {
 	return k.makeRoom(old)
 }
 
-// makeRoom decides what to do with the key's existing value, which uses old bytes. It prefers to keep that value, for
-// its readers and in case the load fails. It deletes it only if the new value fits in its place but not alongside it.
-// If even that is doubtful, it falls back to a single RESTORE, so that the server accepts or rejects the value as a
-// whole.
+// makeRoom checks the free memory, and returns errNeedsRestore if a single RESTORE should create the key instead.
+//
+// The argument is the size of the key's existing value. That value is kept if possible, for its readers and in case the
+// load fails. It is deleted first only if the new value might not fit alongside it. If the new value might not fit even
+// then, a single RESTORE is used, so that the server accepts or rejects the value as a whole.
 func (k *stagedKey) makeRoom(old int64) error {
 	r, shape := k.m.roomFor(k.Name), k.Item.Type.Shape()
 	if k.fitsWhole(r) {
@@ -167,7 +171,7 @@ func (k *stagedKey) makeRoom(old int64) error {
 // leader. No other key from the dump is in flight at this point.
 func (k *stagedKey) fitsWhole(leader room) bool {
 	const (
-		copies       = 8  // copies of the value, including those in a log and the garbage
+		copies       = 8  // copies of the value in memory, including log entries and garbage
 		elementBytes = 32 // overhead per element, which Pieces.Bytes omits
 	)
 	bytes := k.Bytes

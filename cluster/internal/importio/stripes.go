@@ -8,7 +8,7 @@ import "bytes"
 // import's replication stream must stay in order, so it uses only the first stripe.
 const (
 	maxStripes  = 24 // per shard
-	enoughLanes = 48 // across all shards, because shards on the same node share fsyncs
+	enoughLanes = 48 // total to divide among the shards, because shards on one node share fsyncs
 )
 
 func (m *importing) openLanes() {

@@ -71,8 +71,8 @@ func identityOf(facts map[string]string) string {
 	return facts["run_id"]
 }
 
-// since returns a lower bound on the number of events since before. If a server is missing from before, or its counter
-// was reset, all of its events count.
+// since returns a lower bound on the number of events since an earlier reading. If a server is missing from that
+// reading, or its counter was reset, all of its events count.
 func (e counters) since(before counters) (highest int64) {
 	for id, n := range e {
 		if n >= before[id] {
@@ -83,8 +83,8 @@ func (e counters) since(before counters) (highest int64) {
 	return highest
 }
 
-// checkComplete returns an error if any keys or writes that the source has sent so far are missing locally. source
-// holds the source's key counts once it has stopped running writes, and is zero before that.
+// checkComplete returns an error if any keys or writes that the source has sent so far are missing locally. The
+// argument holds the source's key counts if it has stopped running writes, and is zero otherwise.
 func (m *importing) checkComplete(source importer.Count) error {
 	m.mu.Lock()
 	left, before := m.plan.Left(), m.before
