@@ -29,7 +29,7 @@ func (s *Server) startBackups() {
 		<-s.running.Done()
 		select {
 		case <-ended:
-		case <-time.After(store.CleanupTime): // a network file system may never answer
+		case <-time.After(store.CleanupTime): // don't wait forever for a hung network file system
 		}
 	})
 }

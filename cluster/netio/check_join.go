@@ -53,15 +53,16 @@ func (c joinCheck) warnings(member bool) (all []string) {
 		all = append(all, fmt.Sprintf("join lists %s, but %d is this node's cluster port; list the client ports, "+
 			"such as %d", target, c.cfg.PeerPort(), c.cfg.AnnouncedPort()))
 	}
-	// Warn only if this node is one of the two, because a third node that joins two others lists just those. With a
-	// replication factor of 1, nobody expects a failover.
+	// Two nodes cannot fail over. Warn only if this node is one of the two in the list, because otherwise it is a third
+	// one. With a replication factor of 1, nobody expects a failover.
 	if len(targets) == 2 && c.cfg.ReplicationFactor > 1 && slices.ContainsFunc(targets, c.isSelf) {
 		all = append(all, config.TwoNodesWarning)
 	}
 	return all
 }
 
-// unreachableFrom returns a target on another machine if the server listens only on loopback addresses, or else "".
+// unreachableFrom returns a target that is not a loopback address if the server listens only on loopback addresses, or
+// else "".
 func (c joinCheck) unreachableFrom(targets []string) string {
 	for _, e := range c.cfg.PeerEndpoints() {
 		if host, _ := splitTarget(e.Address); !c.isLoopback(host) {
@@ -76,8 +77,8 @@ func (c joinCheck) unreachableFrom(targets []string) string {
 	return ""
 }
 
-// withClusterPort returns a target that has this node's cluster port in place of a client port, or else "". Another
-// machine may really serve clients on that port, which is assumed if the list also has this node's client port.
+// withClusterPort returns a target that has this node's cluster port in place of a client port, or else "". If the list
+// also has this node's client port, it assumes that other machines really do serve clients on the cluster port.
 func (c joinCheck) withClusterPort(targets []string) string {
 	hasClientPort := slices.ContainsFunc(targets, func(target string) bool {
 		_, port := splitTarget(target)

@@ -103,7 +103,8 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	c.opened = append(c.opened, opening{setting, at})
 	switch err := probe(e.Network, at); {
 	case errors.Is(err, errAddressInUse) && e.Optional:
-	case errors.Is(err, errAddressInUse) && c.cfg.Strict && c.serverRuns(): // a check before a restart
+	// With --strict, a warning would fail every check that precedes a restart, so this is only a note.
+	case errors.Is(err, errAddressInUse) && c.cfg.Strict && c.serverRuns():
 		c.cfg.Notes = append(c.cfg.Notes, fmt.Sprintf("%s: %s is in use by the running server", setting, at))
 	case errors.Is(err, errAddressInUse):
 		const inUse = "%s: %s is in use; stop the program that is listening there before you start this server"

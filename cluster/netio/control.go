@@ -20,6 +20,6 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 // is configured: the plain port, the Unix socket, the TLS port. A NOAUTH error also counts as healthy.
 func HealthCheck(cfg *config.Config) error { return admincli.HealthCheck(cfg) }
 
-// Scale prepares a running cluster to consist of the nodes in --scale-to, and prints its progress. If it fails, no node
-// may be stopped yet, and it is safe to call again.
+// Scale prepares a running cluster to consist of the nodes in --scale-to, and prints its progress. If it fails, the
+// operator must not stop any node yet, but can safely run it again.
 func Scale(cfg *config.Config, out io.Writer) error { return admincli.Scale(cfg, out) }

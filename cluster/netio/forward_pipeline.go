@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// pieceBytes is how many reply bytes a line, the connection that forwards a client's commands, collects before it
-	// delivers them. It then reads no more until Receive is called.
+	// A line is a connection that forwards a client's commands to another node. It delivers the replies once it has
+	// collected pieceBytes of them, and then reads no more until Receive is called.
 	pieceBytes = 64 << 10
 
 	// timePerCommand extends forwardTime for each command of a pipeline, because each may have to wait for an origin.

@@ -67,7 +67,7 @@ func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
 	return input[:n], shares, more, err
 }
 
-// readResult interprets the result of a read into a buffer of room bytes, and reports whether more input may be
+// readResult interprets the result of a read into a buffer of the given size, and reports whether more input may be
 // available.
 func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err error) {
 	switch {

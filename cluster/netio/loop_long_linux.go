@@ -6,14 +6,14 @@ import "syscall"
 // sockets). A client that needs more is moved to a goroutine, so that it does not delay the others.
 const longTurnBytes = 2 << 20
 
-// sendLong writes the output that made Emit pause, and subtracts its length from budget. It reports whether the loop
-// may emit the rest of the round.
+// sendLong tries to write the first part of a long reply, which Client.Emit has produced, and subtracts its length from
+// the budget. It reports whether the loop may continue with the rest.
 func (c *conn) sendLong(budget *int) bool {
 	*budget -= c.out.reply.Len()
 	return *budget >= 0 && c.member.sealed == nil && c.client.Complete() && c.send()
 }
 
-// tryParts implements try for a reply that references large values instead of copying them.
+// tryParts is like output.try, for a reply that references large values instead of copying them.
 func (o *output) tryParts(fd uintptr) (all bool) {
 	for o.sent < o.reply.Len() {
 		var room [16][]byte

@@ -55,7 +55,8 @@ func (l *loop) gather() (clients int) {
 			break
 		}
 		woken = now
-		l.sharing.Send() // commands that arrive after the pause need a newer timestamp
+		// Start the collected commands now, because those that arrive after the pause need a newer timestamp.
+		l.sharing.Send()
 		l.pause()
 		clients += l.serve(l.events[:pollFD(l.poll, l.events[:])])
 	}

@@ -37,7 +37,9 @@ func NextSettings(cfg *config.Config, args, env []string) func() (*config.Config
 		}
 		glob := func(pattern string) ([]string, error) { return filepath.Glob(absolute(pattern)) }
 		next, err := config.LoadFrom(args, env, config.Files{Read: read, Glob: glob})
-		if err != nil && cfg.PasswordFile != "" { // LoadFrom hides the name of a missing file, which may be a password
+		// LoadFrom hides the name of an unreadable file, in case the name is really a password. This file was read at
+		// startup, so its name is safe to show.
+		if err != nil && cfg.PasswordFile != "" {
 			if _, err := cfg.ReadPassword(read); err != nil && !onlyAtStart(err) {
 				return nil, fmt.Errorf("the password file %s: %w", cfg.PasswordFile, err)
 			}

@@ -13,8 +13,9 @@ const harmlessBacklog = 4 << 20
 // publishers queue more than 100 MB per second. The tests raise it.
 var stalledWrite = 25 * time.Millisecond
 
-// Even a healthy node needs a while for a frame that is longer than largeFrame. While one is queued or being written,
-// the write may take largeFrameFactor times as long, so that one large message does not disconnect any subscribers.
+// Even a healthy node needs a while to receive a frame that is longer than largeFrame. While one is queued or being
+// written, stalledWrite is multiplied by largeFrameFactor, so that one large message does not disconnect any
+// subscribers.
 const (
 	largeFrame       = 1 << 20
 	largeFrameFactor = 10

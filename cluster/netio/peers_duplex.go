@@ -11,9 +11,9 @@ import (
 )
 
 // When a connection is used in only one direction, TCP acknowledges each write with a separate packet, which costs
-// nearly as much as the write. So in each pair of nodes, the one with the higher ID sends its Raft frames back over the
-// other's Data connection. Frames may be reordered when that connection opens or closes, which Raft tolerates. All
-// other frames must stay in order, so they always use the sender's own connections.
+// nearly as much as the write. So if two nodes are connected without TLS, the one with the higher ID sends its Raft
+// data frames back over the other's Data connection. Frames may be reordered when that connection opens or closes,
+// which Raft tolerates. Frames that must stay in order always use the sender's own connections.
 
 // duplex reports whether a connection carries frames in both directions.
 func duplex(conn net.Conn, purpose peer.Purpose, dialler, acceptor peer.Identity) bool {
@@ -66,7 +66,7 @@ func (in *incoming) takeOffer() {
 		l.back.CompareAndSwap(o, nil)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		in.end() // a frame may have been partially written
+		in.end() // close the connection, because a frame may have been partially written
 	})
 }
 

@@ -7,9 +7,9 @@ import (
 	"duva/cluster/peer"
 )
 
-// A server's first event loop also reads the Data connections from other nodes. Peer responses and client requests then
-// end up in the same batch, which needs only one write per peer. Beat (heartbeat) connections keep their own
-// goroutines, so that a node does not lose leadership when its loop stalls.
+// A server's first event loop also reads the unencrypted Data connections from other nodes. Peer responses and client
+// requests then end up in the same batch, which needs only one write per peer. Beat (heartbeat) connections keep their
+// own goroutines, so that a node does not lose leadership when its loop stalls.
 
 // guest is an incoming peer connection that a loop is reading. The connection's goroutine is blocked in the meantime.
 type guest struct {

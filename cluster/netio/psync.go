@@ -20,16 +20,16 @@ import (
 //	-NOMASTERLINK <reason> CRLF                                      the replica tries again
 
 const (
-	// replicaTimeout is how long a replica may be silent before its link is closed. Redis sends empty lines while it
-	// loads a dump.
+	// replicaTimeout is how long a replica may be silent before its link is closed. A long load does not trigger it,
+	// because Redis sends empty lines while it loads a dump.
 	replicaTimeout = time.Minute
 
 	// feedPause is the delay after each write that drains the feed (the replication stream), so that each system call
 	// carries many commands.
 	feedPause = 2 * time.Millisecond
 
-	// busyPause replaces feedPause after a write of at least busyBytes, because a busy server can least afford to wake
-	// a replica.
+	// busyPause replaces feedPause after a write of at least busyBytes, so that a busy server spends less time waking
+	// its replicas.
 	busyPause = 6 * time.Millisecond
 	busyBytes = 16 << 10
 
@@ -132,8 +132,8 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 	return d.to.Write(part)
 }
 
-// stream sends the feed. After a dump that ends with a mark, it first waits for an acknowledgement, because Redis looks
-// for the mark only at the end of its input.
+// stream sends the feed. After a dump that is terminated by an EOF mark (see sync.go), it first waits for an
+// acknowledgement, because Redis looks for the mark only at the end of its input.
 func (l *replicaLink) stream(loading bool) error {
 	piece, wake := make([]byte, feedPiece), func() { outbound.Signal(l.woken) }
 	for loading && l.client.DisconnectReason() == "" {

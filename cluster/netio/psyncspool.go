@@ -24,7 +24,7 @@ type feedSpool struct {
 	cancel  context.CancelFunc
 	done    chan struct{} // closed when the spool's goroutine exits
 	rest    []byte        // the chunk that the queue rejected; valid once done is closed
-	decrypt cipher.Stream // decrypts the queue, and then rest
+	decrypt cipher.Stream // decrypts the queue, followed by the rejected chunk
 }
 
 // assumedFree is the free space assumed for a disk that does not report it.

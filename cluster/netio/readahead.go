@@ -21,8 +21,8 @@ import (
 // commands for a client that is not reading. client-query-buffer-limit bounds the input. At that limit, the client must
 // accept the blocked write within fullWait, or it is disconnected.
 //
-// A separate goroutine does the reading. It starts aheadAfter after beginAhead, stops at endAhead, and owns chunks and
-// bytes in between.
+// A separate goroutine does the reading. It starts once a write has been blocked for aheadAfter, and stops at endAhead.
+// While it runs, it owns the chunks and bytes fields.
 type readAhead struct {
 	chunks [][]byte // input that the client's session has not received yet
 	bytes  int
@@ -90,7 +90,7 @@ func (c *conn) endAhead() {
 	outbound.Signal(a.wake)
 	_ = c.nc.SetReadDeadline(outbound.Past)
 	<-a.stopped
-	// The goroutine may have cleared a deadline that the node set to wake the client.
+	// Expire the deadline again, because the goroutine may have cleared one that the node set to wake the client.
 	_ = c.nc.SetReadDeadline(outbound.Past)
 	select {
 	case <-a.wake:
@@ -104,8 +104,8 @@ type timedReader interface {
 	SetReadDeadline(time.Time) error
 }
 
-// read buffers input until the write completes. It ignores EOF and errors, because the driver will see them too. It
-// calls arrived whenever it has input.
+// read buffers input until the write completes, and calls the arrived callback whenever it has input. On EOF or an
+// error it simply returns, because the driver will see those too.
 func (a *readAhead) read(client *node.Client, arrived func()) {
 	var from timedReader = a.source
 	if a.busy != nil {
@@ -123,7 +123,7 @@ func (a *readAhead) read(client *node.Client, arrived func()) {
 		if a.bytes > 0 {
 			arrived()
 		}
-		// Clear the deadline before checking ending, because endAhead sets the two in the opposite order.
+		// Clear the deadline before checking a.ending, because endAhead sets the two in the opposite order.
 		_ = from.SetReadDeadline(time.Time{})
 		if a.ending.Load() {
 			return
@@ -162,7 +162,7 @@ func (a *readAhead) awaitEnd(client *node.Client) {
 }
 
 const (
-	watchedInput = 4 * aheadChunk // most that watchByReading buffers; about the size of a socket buffer
+	watchedInput = 4 * aheadChunk // limit on what watchByReading buffers; about the size of a socket buffer
 	watchedChunk = 128            // size of its first buffer; most clients send nothing while they wait
 )
 

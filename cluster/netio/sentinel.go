@@ -45,7 +45,7 @@ type sentinelConn struct {
 	nc       net.Conn
 	messages chan sentinelMessage
 
-	mu      sync.Mutex // held until each step's output is written, so that replies and messages stay in order
+	mu      sync.Mutex // held while output is produced and written, so that replies and messages stay in order
 	session sentinel.Session
 }
 

@@ -17,8 +17,8 @@ const (
 // restrict sets the permissions of a Unix socket before it is bound.
 func restrict(fd uintptr, perm fs.FileMode) { _ = syscall.Fchmod(int(fd), uint32(perm)) }
 
-// bindOnly binds a socket without listening on it. Such a socket does not prevent a server from binding the same
-// address.
+// bindOnly binds a socket without listening on it. On Linux, such a socket does not prevent a server from binding the
+// same address.
 func bindOnly(fd uintptr, to netip.AddrPort) error {
 	if to.Addr().Is4() {
 		return syscall.Bind(int(fd), &syscall.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})

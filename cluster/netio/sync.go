@@ -93,8 +93,8 @@ func (s *Server) syncCounted(to *syncOutput, dump func(io.Writer) error) error {
 	return err
 }
 
-// writeSync writes this node's libraries and keys. A member of a sharded cluster sends only its own share of the keys,
-// because redis-cli --cluster backup asks every master.
+// writeSync writes this node's libraries and, unless the client asked only for those, its keys. A member of a sharded
+// cluster sends only its own share of the keys, because redis-cli --cluster backup asks every master.
 func (s *Server) writeSync(ask node.Sync, w io.Writer) (err error) {
 	var shards []int
 	switch {

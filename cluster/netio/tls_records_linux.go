@@ -32,7 +32,7 @@ func (c *recordCutter) resume(p []byte) int {
 	return c.cut(p[:n])
 }
 
-// cut returns how many bytes of read may be delivered now, and holds back the rest.
+// cut returns how many of the given bytes may be delivered now, and holds back the rest.
 func (c *recordCutter) cut(read []byte) (passed int) {
 	end := 0 // end of the last complete record
 	for at := 0; at < len(read); {
