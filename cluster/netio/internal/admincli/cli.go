@@ -31,7 +31,7 @@ type cli struct {
 	invalidURL     bool
 }
 
-// streaming lists the commands that have more than one reply.
+// streaming lists the commands that CLI rejects, because they produce a stream of replies.
 var streaming = []string{"subscribe", "psubscribe", "ssubscribe", "monitor", "sync", "psync"}
 
 // CLI runs one command the way redis-cli does when its output is not a terminal. As in redis-cli, an error reply is

@@ -64,7 +64,8 @@ func dialOther(cfg *config.Config, address string) (net.Conn, error) {
 func movedTo(reply resp.Value) (address string, moved bool) {
 	to, moved := strings.CutPrefix(reply.Err(), "MOVED ")
 	_, address, _ = strings.Cut(to, " ")
-	if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases bracket IPv6 hosts
+	// An IPv6 host may or may not be in brackets, depending on the server's release.
+	if colon := strings.LastIndexByte(address, ':'); colon >= 0 {
 		address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
 	}
 	return address, moved
