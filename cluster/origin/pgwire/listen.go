@@ -35,8 +35,8 @@ var settingsOfOutput = map[string][]string{
 }
 
 // Listen is the Talk (request-response exchange) that runs LISTEN and, if the origin has a table, checks that its
-// trigger exists. Notices then reads the notifications. A migration can replace the table or drop the trigger without a
-// notification, which a caller can detect by sending AppendCheck again.
+// trigger exists. The Notices method then reads the notifications. A migration can replace the table or drop the
+// trigger without a notification. To detect that, repeat the check with AppendCheck.
 type Listen struct {
 	Err error // why there will be no notifications
 	Gap error // why some changes send no notification
@@ -109,8 +109,8 @@ func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	return changed, nil
 }
 
-// Notices returns the changed keys in the input. all means that any key may have changed. If the input includes the
-// reply to a check, it sets Err and Gap. The caller must pass in[used:] again, with more data.
+// Notices returns the changed keys in the input. The result all is true if any key may have changed. If the input
+// includes the reply to a check, Notices sets Err and Gap. The caller must pass in[used:] again, with more data.
 func (l *Listen) Notices(in []byte) (keys [][]byte, all bool, used int, err error) {
 	for {
 		kind, body, n, err := scan(in[used:], loginBytes)

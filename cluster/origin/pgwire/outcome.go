@@ -9,16 +9,17 @@ import (
 	"duva/cluster/origin"
 )
 
-// A statement that writes to a table returns 1 if a load would return something other than the written value, and 0
-// otherwise. If the write must not count as stored, the statement aborts its transaction by casting one of these marks
-// to an integer. The mark then appears in the error message.
+// A statement that inserts or updates a row returns 1 if a load might return something other than the written value,
+// and 0 otherwise. If the write must not count as stored, the statement aborts its transaction by casting one of these
+// marks to an integer. The mark then appears in the error message.
 const (
 	skippedMark  = "duva-skipped"  // a trigger or a policy left the row unchanged
-	pastMark     = "duva-past"     // see row.spares
-	conflictMark = "duva-conflict" // see expectation
+	pastMark     = "duva-past"     // the row has expired; see row.spares
+	conflictMark = "duva-conflict" // the write's precondition failed; see expectation
 )
 
-// inserts reports whether the write creates a missing row. One that only deletes fields doesn't.
+// inserts reports whether the write creates the row if it is missing. A partial write that only deletes fields or
+// changes the expiration time doesn't.
 func (r *row) inserts() bool {
 	return !r.partial || slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != lacking && c.source != asExpiry })
 }
@@ -31,13 +32,13 @@ func (r *row) deadlineCell() *cell {
 	return &r.cells[r.table.places[r.table.deadline]]
 }
 
-// spares reports whether the write leaves the expiration column alone only because the expires option doesn't name it.
-// Such a write is refused if that time has passed: the row may be a record that people want to keep, and no client
-// could read the new value.
+// spares reports whether the write leaves the expiration column unchanged only because that column was guessed from its
+// name, rather than set with the expires option. Such a write is refused if the row has expired: the row may be a
+// record that people want to keep, and no client could read the new value.
 func (r *row) spares() bool { return r.table.guessed && !r.keep && !r.deadlineCell().changes }
 
-// renews reports whether the write replaces all columns if the row has expired, since they belong to the key's previous
-// value.
+// renews reports whether the write treats an expired row like a missing one, and resets the columns that it doesn't
+// set. Their contents belong to the key's previous value.
 func (r *row) renews() bool {
 	return r.table.deadline != "" && !r.keep && r.inserts() && (!r.table.guessed || r.deadlineCell().source == asExpiry)
 }
@@ -45,9 +46,9 @@ func (r *row) renews() bool {
 // expired returns the SQL condition that the row aliased t has expired.
 func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= now())" }
 
-// returning returns a RETURNING clause, whose column "differs" says whether the cache must read the row back. A hash
-// always must, because it holds all columns, and types and triggers may have changed them. A JSON object stays as
-// written, unless its row has an expiration time.
+// returning returns a RETURNING clause, whose column "differs" says whether the cache must read the row back. That is
+// always true for a hash, because it holds all columns, and type conversions and triggers may have changed them. A JSON
+// object stays cached as written, unless the row's expiration time may differ from the key's.
 func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
@@ -59,9 +60,12 @@ func (r *row) returning() string {
 	return " RETURNING " + differs + " AS differs"
 }
 
-// outcome returns the statement's final SELECT. steps names the CTEs that modify the row. same holds the conditions
-// under which the row already has the new values, in which case a trigger may skip the update. broken is the result of
-// expectation.conflictCondition, or "". It is tested first, because the CTEs only run once their results are needed.
+// outcome returns the statement's final SELECT. Its arguments are:
+//
+//   - broken: the result of expectation.conflictCondition, or "". The SELECT tests it before anything is modified,
+//     which works because the CTEs only run once their results are needed.
+//   - steps: the names of the CTEs that modify the row.
+//   - same: the conditions under which the row already has the new values, in which case a trigger may skip the update.
 //
 // FOR KEY SHARE skips a row that another transaction has just deleted. The write then counts as preceding the deletion.
 func (r *row) outcome(broken string, steps, same []string) string {
@@ -87,9 +91,9 @@ func (r *row) outcome(broken string, steps, same []string) string {
 	return sql + "\nELSE '1' END::int"
 }
 
-// del returns the statement that deletes a row, with further appended to its WHERE clause. The statement fails if the
-// row survives. A table with rules gets no such check, because rules may replace the deletion and don't work inside
-// WITH.
+// del returns the statement that deletes a row. Its argument is appended to the WHERE clause. The statement fails if
+// the row survives. A table with rules (CREATE RULE) gets no such check, because rules may replace the deletion and
+// don't work inside WITH.
 func (t *table) del(further string) string {
 	del := "DELETE FROM " + t.path + " t" + t.where() + further
 	if t.ruled {
@@ -99,7 +103,8 @@ func (t *table) del(further string) string {
 		" FOR KEY SHARE) THEN '" + skippedMark + "' ELSE '0' END::int"
 }
 
-// marked returns the refusal that the mark in e stands for, or nil if there is no mark.
+// marked returns the error that the mark in e stands for. It returns nil if there is no mark, or if e came from a
+// parameter or a function rather than from the statement itself.
 func (t *table) marked(e *Error) error {
 	switch {
 	case e.parameter || e.within:

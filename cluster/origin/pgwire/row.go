@@ -32,14 +32,14 @@ type cell struct {
 	source  source
 	changes bool   // the value also applies to an existing row
 	value   []byte // the parameter's value; nil for NULL
-	shown   []byte // the value as the client wrote it
+	shown   []byte // the value as the client wrote it, for row.same
 }
 
 // source says how a cell's value is sent to the server.
 type source uint8
 
 const (
-	lacking  source = iota // not sent: an insert uses the default, and an update sets NULL
+	lacking  source = iota // not sent: an insert uses the default, and an update that changes the column sets NULL
 	asText                 // the server parses it as the column's type
 	asBytes                // for bytea
 	asJSON                 // the server converts it as json_to_record does
@@ -150,7 +150,7 @@ func memberCell(f *field, member []byte) cell {
 	return c
 }
 
-// form returns a cache key that is the same for all rows with the same SQL.
+// form returns a key for the statement cache. Rows with the same form have the same SQL.
 func (r *row) form() string {
 	form := make([]byte, 0, len(r.cells)+1)
 	for _, c := range r.cells {
@@ -204,8 +204,9 @@ func (r *row) value(i, parameter int) string {
 	}
 }
 
-// same returns the SQL condition that loading column f would return the text in the given parameter. Such a column is
-// left as it is, because the text may be lossy: JSON can't tell SQL NULL from a jsonb null, and has no array bounds.
+// same returns the SQL condition that loading column f would return the text in the given parameter. An update then
+// leaves the column as it is, because storing the text could lose information: JSON can't tell SQL NULL from a jsonb
+// null, and has no array bounds.
 func (r *row) same(f *field, parameter int) string {
 	text := "t." + f.name + "::text"
 	if !r.hash {
@@ -220,7 +221,8 @@ const identityMark = "duva-identity:"
 // sql returns the statement for the row. It updates the changed columns, or inserts all given columns if there is no
 // row. A plain INSERT with ON CONFLICT would consume sequence values and fire INSERT triggers on every write.
 //
-// The statement divides by zero if the key is not spelled like its columns, or if the value contains a different key.
+// The statement deliberately divides by zero if the key is not spelled the way the server prints the primary key, or if
+// the value contains a different primary key.
 func (r *row) sql() string {
 	t := r.table
 	var keys, names, values, fits, changes, renewals, conflicts, unchanged []string

@@ -9,9 +9,10 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// This file implements the columns, rows and depends options for loads.
+// This file adapts a Source's queries to the origin options "columns", "rows" and "depends".
 
-// restrict removes the fields that Source.Columns omits, so that no statement mentions them.
+// restrict removes the fields that Source.Columns omits, so that no statement mentions them. It always keeps the
+// primary key and the column named by Source.Expires.
 func (t *table) restrict(s *Source) error {
 	if s.Columns == "" {
 		return nil
@@ -20,7 +21,8 @@ func (t *table) restrict(s *Source) error {
 	if s.Expires != "" && s.Expires != "no" && !slices.Contains(names, s.Expires) {
 		names = append(names, s.Expires)
 	}
-	// Without its key columns, a row of only NULLs would be an empty hash, which counts as a missing key.
+	// Writes need the key columns to be selected. Otherwise a row of only NULLs would load as an empty hash, which
+	// counts as a missing key.
 	for _, f := range t.key {
 		if s.Write && !slices.Contains(names, f.plain) {
 			return refuse("writes need the primary key in the option columns: add %s", f.plain)
@@ -45,14 +47,14 @@ func (t *table) restrict(s *Source) error {
 	return nil
 }
 
-// queryOf returns the query that loads a key. d is the server's description of get.
+// queryOf returns the query that loads a key, given its SQL and the server's description of that SQL.
 func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 	s := &p.Source
 	if s.Table != "" {
 		return shape(get, s.As, p.table.deadline, d.columns)
 	}
 	if s.Canonical {
-		if slices.Contains(d.params, kindBytea) { // keys hold the raw bytes, but changes hold the text form
+		if slices.Contains(d.params, kindBytea) { // cache keys hold raw bytes, but reported changes hold the text form
 			return nil, refuse("depends cannot name keys with a star of the type bytea; use $1::text::bytea")
 		}
 		get = onlyCanonical(get, d.params)
@@ -82,8 +84,8 @@ func shapeRows(get string, form sqlrows.Form, columns []string) (*query, error) 
 	return &query{statement: statement{sql: get}, form: form, further: form.Most}, form.Check(columns)
 }
 
-// spellingMark appears in the error for a load whose key is not spelled canonically. An empty result can't signal that,
-// because it may be a valid value.
+// spellingMark appears in the error for a load whose key fails the check in onlyCanonical. An empty result can't signal
+// that, because it may be a valid value.
 const spellingMark = "duva-spelling"
 
 const kindNumeric = 1700 // type OID

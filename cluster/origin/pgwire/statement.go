@@ -5,16 +5,15 @@ import (
 	"slices"
 )
 
-// statement is SQL that runs repeatedly. Parameters and columns of type bytea are sent in binary, and all others as
-// text.
+// statement is SQL that runs repeatedly.
 type statement struct {
 	name   string // if empty, the server doesn't keep it, so each pipeline parses it again
 	sql    string
 	parsed bool // it is already prepared under name
 
 	described description
-	params    []bool // whether each parameter is sent in binary
-	columns   []bool // whether each result column is sent in binary
+	params    []bool // for each parameter, whether it is a bytea, which appendArgs sends in binary
+	columns   []bool // for each result column, whether it is a bytea, which is requested in binary
 }
 
 // description is the server's reply to Describe: a statement's parameter types and columns.
@@ -58,7 +57,7 @@ func (s *Statements) SameParameters(other *Statements) bool {
 		s.table.where() == other.table.where()
 }
 
-// appendArgs appends as many of values as the statement has parameters.
+// appendArgs appends one argument for each of the statement's parameters, and ignores any extra values.
 func (s *statement) appendArgs(args []Arg, values ...[]byte) []Arg {
 	for i, binary := range s.params {
 		args = append(args, Arg{values[i], binary})
