@@ -21,7 +21,7 @@ type Key = [sha256.Size]byte
 // requires nothing.
 type Door struct {
 	Keys      []Key // the keys that this node knows; ignored if the cluster has a secret
-	Locked    bool  // the peer must know one of Keys
+	Locked    bool  // the peer must know one of Keys; also ignored if the cluster has a secret
 	Encrypted bool  // the connection must use TLS
 }
 

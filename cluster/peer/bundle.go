@@ -6,20 +6,20 @@ import (
 	"duva/raft"
 )
 
-// lengthBytes is the size of the length prefix before each message in a Bundle frame. A Bundle carries the Raft
-// messages of all groups that one turn sends to a node on the Data connection, so that they share one checksum, one
-// lock acquisition and one queue slot.
+// lengthBytes is the size of the length prefix before each message in a Bundle frame. A Bundle combines Raft messages
+// of any group that go to the same node on the Data connection, so that they share one checksum, one lock acquisition
+// and one queue slot.
 const lengthBytes = 4
 
-// maxBundleBytes is the approximate size limit of a bundle. A full bundle is queued immediately, and a larger message
-// gets its own frame.
+// maxBundleBytes is the approximate size limit of a bundle. A bundle is queued as soon as the next message doesn't fit.
+// A message that exceeds the limit by itself gets its own frame.
 const maxBundleBytes = 48 << 10
 
 // bundle holds the messages for one node that have not been queued yet.
 type bundle struct {
 	to        raft.NodeID
 	body      []byte
-	congested bool // whether the connection was congested when the Sender last used it
+	congested bool // whether the Data connection was congested when the Sender last checked
 }
 
 // bundleFor returns the open bundle for a node, or nil if the cluster does not support bundles.
@@ -41,8 +41,8 @@ func (s *Sender) bundleFor(to raft.NodeID) *bundle {
 	return b
 }
 
-// join adds m to b and reports whether it fit. If it returns false, b has been flushed, so the caller can send m
-// separately without reordering messages.
+// join adds m to b, unless m is too large for any bundle. It then returns false, after queuing b, so that the caller
+// can send m separately without reordering messages.
 func (s *Sender) join(b *bundle, m *raft.Message) bool {
 	size := len(m.Data)
 	for i := range m.Entries {

@@ -35,7 +35,7 @@ func (o *Options) diallingNonce() [16]byte {
 	return withHint(o.Nonce, o.LaterSecrets[len(o.LaterSecrets)-1])
 }
 
-// adoptSecret switches the handshake to the first of LaterSecrets that satisfies fits, if any.
+// adoptSecret switches the handshake to the first of LaterSecrets for which fits returns true, if any.
 func (h *Handshake) adoptSecret(fits func(secret []byte) bool) {
 	i := slices.IndexFunc(h.opt.LaterSecrets, fits)
 	if i >= 0 {
