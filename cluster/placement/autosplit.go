@@ -6,8 +6,9 @@ const (
 	maxShare = 115
 )
 
-// Outgrown returns the shards that must split before each node can lead about the same number of slots. A split cannot
-// be undone, so it returns nothing while members are joining or leaving. A cluster with a single shard never splits
+// Outgrown returns the shards that must split before each node can lead about the same number of slots. It returns
+// nothing until the cluster has more members than Topology.SizedFor. A split cannot be undone, so it also returns
+// nothing while members are joining, leaving or not answering. A cluster with a single shard never splits
 // automatically, because some features only work with one shard.
 func Outgrown(in *Input) (shards []int) {
 	t := in.Topology

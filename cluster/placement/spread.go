@@ -113,7 +113,8 @@ func (s *spreader) reach(node int) nodes {
 // path returns the shortest path from a loaded node to the least loaded node that it can reach, provided that their
 // loads differ by at least 2. It tries the most loaded nodes first, and returns nil if there is no such path.
 func (s *spreader) path() []int {
-	// Nodes reached by a failed search can be skipped in later ones, because later sources have no more load.
+	// Later searches can skip the nodes that a failed search reached. Those nodes were too loaded to take load from
+	// that source, and later sources are at most as loaded.
 	var seen nodes
 	minLoad := slices.Min(s.units)
 	for {

@@ -46,8 +46,8 @@ func (p *plan) apart(candidates, set nodes) (best nodes, crowd int) {
 	return p.within(candidates, set, crowd), crowd
 }
 
-// newcomer returns the best node for a new replica of shard, given that the nodes in beside hold the other replicas. It
-// returns -1 if no node can take one. crowd is the number of those replicas in the chosen node's zone.
+// newcomer returns the best node for a new replica of shard, given the set of nodes that hold the other replicas. It
+// returns -1 if no node can take one. The result crowd is the number of those replicas in the chosen node's zone.
 func (p *plan) newcomer(shard int, beside nodes) (node, crowd int) {
 	best, crowd := p.apart(p.candidates(shard), beside)
 	return p.emptiest(best), crowd
@@ -70,8 +70,8 @@ func (p *plan) separate(shard int) {
 	}
 }
 
-// separateVoters swaps the roles of a learner and a voter if the learner's zone has fewer votes. Turning a voter into a
-// learner costs a copy of the data.
+// separateVoters swaps the roles of a learner and a voter if that spreads the voters more evenly across zones. The
+// demoted voter has to be removed and added again, which costs a copy of the data.
 func (p *plan) separateVoters(shard int) {
 	seats := p.shards[shard]
 	for i := range seats {
