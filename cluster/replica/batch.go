@@ -54,14 +54,15 @@ func (d *driver) flush() {
 	}
 }
 
-// A flush within these limits only copies to the page cache, which is faster than waking a worker.
+// A log flush is expected to be quick if the previous one took less than quickFlush, and it writes at most quickBytes.
+// It then only copies to the page cache, which is faster than waking a worker.
 const (
 	quickFlush = time.Millisecond
 	quickBytes = 256 << 10
 )
 
-// writeInline runs the log actor on the open batch's goroutine if the flush is likely to be quick, and reports whether
-// it arranged that.
+// writeInline arranges for the log actor to write b on the event loop's goroutine, provided that the loop has a batch
+// open and the flush is likely to be quick. It reports whether it did.
 func (d *driver) writeInline(b *batch) bool {
 	if d.postWrite == nil {
 		d.postWrite = func() { d.host.log.Post(&d.write) }
@@ -86,12 +87,12 @@ func (a *logActor) continueOnWorker(m logMessage) {
 	a.host.driver.took(a.host.log.Tell(m))
 }
 
-// vitalPeriod is the interval at which a group sends a heartbeat, or a heartbeat response, as a vital (non-routine)
-// message.
+// vitalPeriod limits how often a group sends heartbeats or heartbeat responses as vital (non-routine) messages.
 const vitalPeriod = 25 * raft.Millisecond
 
-// routine reports whether a message may be sent along with the entries; see Ports.SendRoutine. Messages that leadership
-// depends on are never routine: votes, the periodic heartbeats, and an equal number of heartbeat responses.
+// routine reports whether a message may be queued behind entries; see Ports.SendRoutine. Votes are never routine.
+// Leadership also depends on heartbeats, so the first periodic heartbeat or heartbeat response in each vitalPeriod is
+// not routine either.
 func (g *group) routine(m *raft.Message) bool {
 	d := g.driver
 	switch m.Kind {
@@ -105,7 +106,7 @@ func (g *group) routine(m *raft.Message) bool {
 	return false
 }
 
-// vitalDue reports whether the Step at time now is the first to call it in the current vitalPeriod.
+// vitalDue reports whether now equals the time passed to the first call in the current vitalPeriod.
 func (g *group) vitalDue(now raft.Time) bool {
 	if now/vitalPeriod != g.vital/vitalPeriod {
 		g.vital = now

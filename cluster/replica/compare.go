@@ -15,7 +15,8 @@ import (
 // Digester is a StateMachine whose replicas can be compared.
 type Digester interface {
 	// Digest calls done with a checksum (Part.State) of the state as of all earlier calls. It may take a long time,
-	// during which the state may change. It may give up, and should do so when Digest is called again.
+	// during which the state may change. It may give up by passing ok = false, and should do so when Digest is called
+	// again.
 	Digest(done func(sum uint64, ok bool))
 }
 
@@ -24,11 +25,11 @@ type Repairs struct {
 	Digests int64 // how many digests of shards this Host has started
 	Rebuilt int64 // how many replicas were rebuilt because they were outvoted
 
-	Odd      []raft.Group // see raft.View
+	Odd      []raft.Group // outvoted replicas; see raft.View
 	Disputed []raft.Group
 	Recent   []raft.Group // rebuilt within the last hour
 
-	Held     []raft.Group // see raft.View
+	Held     []raft.Group // replicas that could not be set aside; see raft.View
 	SetAside []string     // the files that hold set-aside states
 
 	// Stranded lists other replicas that may hold the only copy of some data. It is only set while SetAside is not

@@ -13,7 +13,7 @@ import (
 //	the log is too long      client writes wait in the driver, and are throttled until snapshots have shortened it
 //	the disk is full         client writes fail unless they delete keys; other nodes take over leadership if they can
 //	most followers are full  client writes fail likewise, and so do deletions that don't fit on those followers
-//	only a few blocks left   leaders and followers only append entries that delete all keys
+//	only a few blocks left   this reserve is mainly for elections and commands that delete all keys; see hasRoomFor
 //
 // As a result, snapshot records always fit, and a node can always recover from a full disk by deleting data.
 
@@ -70,8 +70,8 @@ func (g *group) refuse(id uint64, why raft.Reason) {
 	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
 }
 
-// shortCommands is the maximum total size of a message's commands that may use the disk's reserve. It is enough for a
-// DEL.
+// shortCommands is the total size up to which a message's commands may use part of the disk's reserve, whatever their
+// effect. It is enough for a DEL.
 const shortCommands = 256
 
 // Judge is a StateMachine that knows the effects of its commands. The driver only calls Effect if disk space is low.
@@ -79,7 +79,8 @@ type Judge interface {
 	Effect(data []byte) Effect
 }
 
-// receive passes a message to the Raft machine, unless its entries don't fit on the disk.
+// receive passes a message to the Raft machine. It drops the message if its entries don't fit on the disk, if it asks
+// for a follower lease while those are disabled, or if a split forbids it (see ignores).
 func (g *group) receive(in *raft.Input) {
 	d, m := g.driver, &in.Receive
 	if len(d.parents) > 0 {
@@ -100,7 +101,8 @@ func (g *group) receive(in *raft.Input) {
 		return
 	}
 	room := max(d.room.entries, min(d.room.follow, shortCommands))
-	if g.dropped && g.view.Role != raft.Leader { // no later entry can overtake the one that didn't fit
+	// Report no room, because even a short entry cannot be appended before the dropped one.
+	if g.dropped && g.view.Role != raft.Leader {
 		room = 0
 	}
 	g.m.SetRoom(room)
@@ -128,7 +130,7 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 		return true
 	}
 	g := d.host.find(m.Fence.Group)
-	// Beyond this, there would be no space for an election after the next restart.
+	// The space beyond room.last is needed for an election after the next restart.
 	if g == nil || !fits(d.room.last) {
 		return false
 	}
@@ -147,7 +149,7 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 
 // tellRoom sends the allowance to the driver, if it has changed.
 func (a *logActor) tellRoom() {
-	const plenty = 1 << 30 // with this much space, changes don't matter until the next flush
+	const plenty = 1 << 30 // changes above this size can wait, because each flush also carries an allowance
 	old := a.allowed
 	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
 		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent || now.earned != old.earned {
@@ -168,7 +170,8 @@ func (a *logActor) measureData() int64 {
 	return data
 }
 
-// watchData requests new snapshots once a quarter of the data has been deleted, so that the files shrink too.
+// watchData requests new snapshots once the data has shrunk by a quarter of its peak plus shrinkBytes, so that the
+// files shrink too.
 func (a *logActor) watchData() {
 	data := a.measureData()
 	if data < a.peak-a.peak/4-shrinkBytes {

@@ -28,7 +28,7 @@ var errNoRoomForDump = errors.New("not enough disk space")
 // when it is finished.
 type divergedDump struct {
 	group *group
-	file  *vfs.Replacement // nil before the first part, and after the end
+	file  *vfs.Replacement // nil before the first part, and after an error
 	err   error            // once set, the remaining parts are ignored
 	aside *asideOrder      // nil when dumping an outvoted replica
 }
@@ -144,7 +144,7 @@ func (d *divergedDump) create(h *Host) (err error) {
 	return err
 }
 
-// end lets the repair continue. It runs on the driver.
+// end handles a finished dump on the driver, so that the replica can be repaired or replaced.
 func (d *divergedDump) end() {
 	g, log := d.group, d.group.driver.host.opt.Ports.Log
 	if d.aside != nil {

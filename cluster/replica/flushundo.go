@@ -10,8 +10,9 @@ import (
 	"duva/persist/vfs"
 )
 
-// An accidental FLUSHALL can be undone with duva --recover --until, but only while the earlier snapshots and segments
-// exist. The log would normally delete them after the next snapshot, so this file makes it keep them for a while.
+// An accidental FLUSHALL or FLUSHDB can be undone with duva --recover --until, but only while the earlier snapshots and
+// log segments exist. The log would normally delete them after the next snapshot, so this file makes it keep them for a
+// while.
 
 // keepTime is how long the files from before a FLUSHALL are kept, so that an operator can undo it.
 const keepTime = 15 * time.Minute
@@ -37,7 +38,8 @@ type logRelease struct{}
 
 func (logRelease) toLog() {}
 
-// keepBefore checks for a recent FLUSHALL before a batch replaces the files that would be needed to undo it.
+// keepBefore is called before a batch is written. If the batch would make snapshot files obsolete and there has been a
+// recent FLUSHALL, it makes the log keep the current files.
 func (a *logActor) keepBefore(b *batch) {
 	if slices.ContainsFunc(b.parts, func(p savedPart) bool { return p.files || p.void }) {
 		a.keepAfterFlush()

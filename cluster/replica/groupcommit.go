@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	minFlushGroups = 2        // fewer groups in the average flush means that there are few writers
-	maxFlushBytes  = 32 << 10 // a larger flush gains nothing from growing further
+	minFlushGroups = 2        // no delay if the average flush has fewer groups, since there are few writers
+	maxFlushBytes  = 32 << 10 // no delay after a larger flush, since more batching would gain nothing
 	maxFlushDelay  = raft.Time(250 * time.Microsecond)
 )
 

@@ -7,7 +7,7 @@ import (
 
 // Installation reports a state machine's progress in loading a snapshot.
 type Installation struct {
-	Read, Bytes int64 // Bytes is 0 for a stream
+	Read, Bytes int64 // bytes read so far, and the total size, which is 0 for a stream
 }
 
 // meter counts the bytes of a snapshot that a state machine has read.

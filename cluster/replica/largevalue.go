@@ -7,7 +7,7 @@ import (
 )
 
 // A node may miss heartbeats while it copies a large value. An election would not help, because the next leader would
-// have to handle the same value. So after a call to Strain, the timeouts of all groups are extended for a few seconds.
+// have to handle the same value. So after a call to Strain, the timeouts of all groups are extended for strainTime.
 
 const (
 	strainTime = 10 * time.Second // how long a call to Strain stays in effect
@@ -16,8 +16,8 @@ const (
 	strainGrace = 1500 * time.Millisecond
 )
 
-// Strain signals that some node in the cluster is handling a large value. For a few seconds, all groups then tolerate
-// longer node and disk pauses; see raft.Machine.SetGrace.
+// Strain signals that some node in the cluster is handling a large value. For the next 10 seconds, all groups then
+// tolerate longer node and disk pauses; see raft.Machine.SetGrace.
 func (h *Host) Strain() { h.strained.Store(int64(h.sys.Elapsed() + strainTime)) }
 
 // Strained reports whether the last call to Strain is still in effect.

@@ -40,8 +40,8 @@ func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 // the computer may have been suspended. This time is never passed to the Raft machines: a voter, or a leader that is
 // waiting for a lease to expire, must not count time that may not have passed.
 func (h *Host) leaseNow() raft.Time {
-	// Call slept before reading the clock. It stops reporting a suspend once the clock has passed the expiry of all
-	// leases from before the suspend.
+	// The order matters: h.slept stops reporting a suspend once all leases from before it have expired on the clock.
+	// Combined with an earlier clock reading, that could make such a lease look valid.
 	slept := h.slept()
 	return h.now() + slept
 }

@@ -7,7 +7,7 @@ import (
 	"duva/raft"
 )
 
-// absentAfter is how long a peer must be silent before its leader keeps a long log for it.
+// absentAfter is how long a peer must be silent to count as absent. Its leader then keeps a longer log for it.
 const absentAfter = 250 * raft.Millisecond
 
 // noteLaggards records whether any of a leader's peers is absent or catching up.

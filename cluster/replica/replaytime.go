@@ -14,7 +14,8 @@ const (
 
 // timedState is a StateMachine that measures how long it takes to apply entries.
 type timedState interface {
-	// Spent returns how long the last span of entries took to apply, excluding time spent waiting for other work.
+	// Spent returns how long the last span (the entries of one Apply call) took to apply, excluding time spent waiting
+	// for other work.
 	Spent() time.Duration
 }
 
@@ -24,7 +25,7 @@ type timedState interface {
 // doesn't spend all its time on snapshots.
 type replayCost struct {
 	entries  time.Duration // time spent applying entries since the last snapshot was started or requested
-	began    raft.Time     // when that snapshot started
+	began    raft.Time     // when the last snapshot started being written or installed
 	snapshot time.Duration // how long the last snapshot took to write or install
 	bytes    int64         // its size
 }

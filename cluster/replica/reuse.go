@@ -13,13 +13,13 @@ import (
 
 // Slices with more capacity than this are left to the garbage collector instead of being reused.
 const (
-	keptMessages = 256 // messages per received
+	keptMessages = 256 // messages in received.all
 	keptEntries  = 64  // entries per message or Save
 	keptLists    = 256 // slices in entryLists
 )
 
-// received holds messages that arrived together from one peer. It is pooled, because each message takes 350 bytes.
-// Elements beyond len(all) are empty, but their Entries may have spare capacity.
+// received holds messages that arrived together from one peer. It is pooled, because a raft.Message takes hundreds of
+// bytes. Elements beyond len(all) are empty, but their Entries may have spare capacity.
 type received struct{ all []raft.Message }
 
 var unused = sync.Pool{New: func() any { return new(received) }} // holds *received

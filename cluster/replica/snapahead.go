@@ -16,8 +16,8 @@ import (
 // minSaving is the time that a snapshot must save to be worth taking.
 const minSaving = 50 * time.Millisecond
 
-// fillWeight is how much more entries cost for a new replica than in a local replay, because they must also be sent,
-// and written to its log.
+// fillWeight is the cost of bringing a new replica up to date with entries, relative to replaying them locally. It is
+// higher because the entries must also be sent, and written to the new replica's log.
 const fillWeight = 3
 
 // savesTime reports whether a snapshot would probably be faster than replaying the entries since the last one. The
@@ -27,8 +27,8 @@ func (g *group) savesTime(weight time.Duration) bool {
 	return weight*cost.entries > cost.snapshot+minSaving && g.maySnapshot()
 }
 
-// maySnapshot reports whether a snapshot may replace the entries now. It may not if the replica is outvoted, because a
-// replay might repair its state, or if the state is still loading, because it has not reached its snapshot's index yet.
+// maySnapshot reports whether a new snapshot may start now. It may not while one is being taken, while the replica is
+// outvoted (a replay might repair its state), or while the state is still loading.
 func (g *group) maySnapshot() bool { return !g.view.Taking && !g.view.Odd && !g.view.Loading }
 
 // preparation is a call of Host.PrepareRestart.
@@ -85,8 +85,8 @@ func (d *driver) endPreparations() {
 	})
 }
 
-// stepCall steps a membership change or a leadership transfer. If that adds a replica, it may start a snapshot, and the
-// Raft machine then makes the new replica wait for it.
+// stepCall passes a call, such as a membership change, to the Raft machine. If the call adds a replica, stepCall may
+// start a snapshot, and the Raft machine then makes the new replica wait for it.
 func (g *group) stepCall(in *raft.Input) {
 	version, d := g.view.Version, g.driver
 	g.step(in)

@@ -14,13 +14,14 @@ import (
 // A leader postpones its snapshot while it is bringing a peer up to date, and the log grows in the meantime. If
 // persist.Room.Urgent forces the snapshot, the peer starts over with the new file.
 
-// cutsAtOnce is the maximum number of small snapshots that are taken for the log at the same time.
+// cutsAtOnce is the maximum number of queued snapshots (cuts) that run at the same time. Their total size is limited
+// too; see cutQueue.hasRoom.
 const cutsAtOnce = 3
 
 // snapRequests asks the driver for snapshots.
 type snapRequests struct {
 	all      []snapRequest
-	together int64 // see persist.Log.Together
+	together int64 // size limit for concurrent snapshots; see persist.Log.Together
 	rewrite  bool  // the requests come from Host.Rewrite
 }
 
@@ -63,8 +64,8 @@ func (h *Host) Rewrite() bool {
 	return true
 }
 
-// Rewriting reports whether snapshots requested by Rewrite or by the log are still in progress, and whether the latest
-// snapshot failed.
+// Rewriting reports whether a Rewrite or any other queued snapshot is in progress, and whether the latest snapshot
+// failed.
 func (h *Host) Rewriting() (running, failed bool) {
 	return h.rewriting.Load() || h.cutting.Load(), h.cutFailed.Load()
 }

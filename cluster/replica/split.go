@@ -119,8 +119,8 @@ func (h *Host) announces(id raft.Group) bool {
 
 func compareGroup(g *group, id raft.Group) int { return cmp.Compare(g.id, id) }
 
-// descend returns a group that is known to have started, and records that all of its ancestors must therefore have
-// split. It returns nil if the Lineage has no such group.
+// descend returns the group with the given ID, which the caller knows to have started. Its ancestors must therefore
+// have split, so descend records that and adds any missing groups. It returns nil if there is no such group.
 func (d *driver) descend(id raft.Group) *group {
 	if d.host.opt.Lineage == nil {
 		return d.host.find(id)
@@ -253,8 +253,8 @@ func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	if g.view.Self != 0 {
 		return
 	}
-	// Create the children last. A log that holds both a parent and its child then proves that the child began at the
-	// seal.
+	// Create the empty children only after the parent has been dropped. That way, if a log holds both a parent and its
+	// child, the child is known to have begun at the seal.
 	g.createChildren(&empty)
 	for _, child := range g.children {
 		if damaged && child.view.Last == 0 {
@@ -282,7 +282,8 @@ func (g *group) showToAncestors(in *raft.Input) {
 // leans reports whether a child still depends on its parent's files.
 func (g *group) leans() bool { return g.view.Leans || g.saved < g.lastFileSave }
 
-// dispensable reports whether the parent can be dropped: no other node needs its seal, and no child needs its files.
+// dispensable reports whether the parent can be dropped. No child may need its files, and either Host.Retire has
+// confirmed that no other node needs its seal, or the wait for that has timed out (see retireAfter).
 func (g *group) dispensable(seal raft.Index) bool {
 	commits := func(child *group) bool { return child.view.Commit > seal }
 	overdue := g.driver.stepped >= g.bornAt+retireAfter && slices.ContainsFunc(g.children, commits)
@@ -315,7 +316,8 @@ func (g *group) handOn() {
 			child.step(&d.in)
 		case child.view.Leans:
 			child.damaged()
-		case g.passedState: // the child has its own snapshot, a different replica, or no replica
+		// Discard the inherited state: the child has its own snapshot, a different replica, or no replica.
+		case g.passedState:
 			child.state.Reset()
 		}
 		child.start()

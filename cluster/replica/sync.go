@@ -16,7 +16,7 @@ import (
 // syncState is the log actor's record of the sync that the syncer is running. The zero value means that none is
 // running.
 type syncState struct {
-	began  int64  // see Host.flushing
+	began  int64  // when the sync started; see Host.flushing
 	next   bool   // the next sync is already due
 	batch  *batch // a batch whose Saves are appended, but whose flush is waiting for the sync
 	policy bool   // a policy change is waiting for the sync
@@ -33,7 +33,8 @@ type syncEnded struct{ s *persist.Syncing }
 func (syncEnded) toLog() {}
 
 // Sync makes everything flushed so far durable, regardless of the fsync policy, and then calls done from the log actor.
-// synced is false if the log has been closed or has failed. The caller must limit the number of calls in flight.
+// The argument synced is false if the log has been closed or has failed, or if the Host has no disk. The caller must
+// limit the number of calls in flight.
 func (h *Host) Sync(done func(synced bool)) {
 	actor.After(h.sys, 0, h.log, logMessage(&syncOrder{done: done})) // unlike Tell, a timer gets through a full mailbox
 }
@@ -109,13 +110,14 @@ func (a *logActor) synced(s *persist.Syncing) {
 	if ended.policy {
 		a.setPolicy()
 	}
-	// The driver has only this one batch, and sends no more Saves until the batch is returned.
+	// Resume the waiting flush. Nothing else would, because the driver sends no more Saves until it gets its only batch
+	// back.
 	if ended.batch != nil {
 		a.batch = ended.batch
 		a.flush()
 	}
 	if !a.ended {
-		a.keepHouse(true) // Clean does nothing during a sync
+		a.keepHouse(true) // catch up, because persist.Log.Clean does nothing during a sync
 	}
 	// A tick was missed during the sync. Waiting for the next one would let a power failure lose another second of
 	// writes.

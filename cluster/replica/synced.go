@@ -12,8 +12,8 @@ import (
 
 // With a weak fsync policy, a disk restored from a backup looks like a disk after a power failure. Only the age of the
 // missing entries tells them apart, and the log has no timestamps. So the log actor samples each group's commit index,
-// and stores a sample once it is so old that its entries must be on a majority of the disks. The stored sample becomes
-// raft.Boot.Synced.
+// and stores a sample in a file once it is so old that its entries must be on a majority of the disks. After a restart,
+// the stored sample becomes raft.Boot.Synced.
 //
 // The file has one line, "group replica index", per replica. A replica without a line doesn't attribute any lost
 // entries to a power failure.
@@ -22,11 +22,12 @@ const (
 	syncedName = "synced"
 
 	// syncedAfter is how many newer samples must exist before a sample is stored. With FsyncEverySec, one is taken
-	// every tick. A power failure then loses at most two seconds, and the third second allows for noticing that the
-	// leader is gone.
+	// every second. A power failure loses at most two seconds of writes, and the third second allows for noticing that
+	// the leader is gone.
 	syncedAfter = 3
 
-	// ticksUnderNo is the sampling interval with FsyncNo. Linux writes back its page cache within 35 seconds.
+	// ticksUnderNo is the sampling interval with FsyncNo, in seconds. Three intervals (syncedAfter) make 36 seconds,
+	// and Linux writes back its page cache within 35.
 	ticksUnderNo = 12
 
 	// maxSyncedBytes limits the size of the file. A larger file is treated as missing.
@@ -104,7 +105,7 @@ func (s *syncedIndexes) sample(h *Host, log *persist.Log) (content []byte) {
 		key, commit := replicaKey{g.id, raft.ReplicaID(stored.Replica)}, raft.Index(stored.Hard.Commit)
 		samples, known := before[key]
 		switch {
-		case !known: // the age of its entries is unknown
+		case !known: // the age of its entries is unknown, so assume that they are synced
 			samples = samplesAt(commit)
 		case due && g.hasLeader.Load(): // without a leader, the other nodes may have lost power and stopped syncing
 			copy(samples[:], samples[1:])

@@ -56,9 +56,12 @@ type backlog struct {
 	data        int64 // the approximate size of a stream
 }
 
-// follow updates the credit before writes are admitted. In a volatile group, sending a whole stream earns half of the
-// backlog as credit. A third of the free backlog is for bursts, and the rest is earned while the peer installs the
-// stream.
+// follow updates the credit before writes are admitted. In a volatile group:
+//
+//   - Sending a whole stream earns up to half of the backlog's size as credit.
+//   - While the peer installs the stream, credit accrues at a rate that would fill the free backlog in the estimated
+//     installation time.
+//   - Unused credit is capped at a third of the free backlog.
 func (p *followerThrottle) follow(now raft.Time, l raft.Laggard, b backlog) {
 	maxCredit, share := float64(diskBurst), fileShare
 	if b.bytes > 0 {
@@ -126,8 +129,9 @@ func (g *group) followLaggard() {
 	g.throttle.follow(g.driver.stepped, l, b)
 }
 
-// admits reports whether a write may go to the Raft machine now. A write also waits for large entries ahead of it,
-// because if it were rejected, its node would keep encoding and resending it.
+// admits reports whether a write may go to the Raft machine now. Besides the throttle, a write waits while the pending
+// entries ahead of it leave no room; see raft.Machine.TailWaits. Rejecting the write instead would make its sender
+// encode and send it again and again.
 func (g *group) admits(s *submitted) bool {
 	return !g.m.TailWaits(s.Data) && g.throttle.admit(g.driver.stepped, s)
 }

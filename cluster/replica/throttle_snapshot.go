@@ -13,8 +13,8 @@ import (
 // in proportion to the snapshot's progress. They only stop if disk space is low, or if the log has reached 1.5 times
 // its budget.
 
-// snapshotBytesPerWrite is how many bytes a snapshot must write or read back for each byte of client writes. The log
-// therefore grows by at most a quarter of the snapshots' size.
+// snapshotBytesPerWrite is how many bytes a snapshot must write or read back for each byte of client writes. Each
+// snapshot is written once and read back once, so throttled writes add up to at most a quarter of its size.
 const snapshotBytesPerWrite = 8
 
 // setRoom applies a new allowance. While the log is too long, every snapshotBytesPerWrite bytes of snapshot progress
@@ -38,8 +38,8 @@ func (d *driver) setRoom(a allowance) {
 }
 
 // stepWaiting passes a group's submitted proposals to its Raft machine or rejects them, and returns how many it
-// handled. Proposals stay queued while the log is too long and the group has used up its snapshotCredit, or until
-// admits lets them through.
+// handled. Proposals stay queued while the log is too long and the group has used up its snapshotCredit, or while
+// group.admits returns false.
 func (g *group) stepWaiting() (n int) {
 	if len(g.waiting) == 0 {
 		return 0

@@ -25,9 +25,9 @@ type volatile struct {
 	buffered atomic.Int64  // total bytes of buffered chunks, incoming and outgoing
 }
 
-// The entries of all groups (the backlog) may use an eighth of the node's memory. A peer that needs entries which no
-// longer fit gets a stream instead. The backlog must hold the writes that arrive during a stream, so it grows with the
-// data.
+// The entries of all groups (the backlog) may use an eighth of the node's memory limit. A peer that needs entries which
+// no longer fit gets a stream instead. The backlog must hold the writes that arrive during a stream, so if there is no
+// memory limit, it grows with the data.
 const (
 	backlogPart    = 8
 	minBacklog     = 1 << 20
@@ -65,15 +65,15 @@ func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory 
 	return h
 }
 
-// Restart moves a volatile Host's group to a later branch. Report.Standing shows when it has taken effect. Restart
-// returns false if too many calls are queued.
+// Restart makes a volatile Host's group start over on a later branch of its history, after it has lost its quorum.
+// Report.Standing shows when it has taken effect. Restart returns false if too many calls are queued.
 func (h *Host) Restart(id raft.Group, r raft.Restart) bool {
 	g := h.find(id)
 	return g != nil && h.call(&called{g, raft.Input{Kind: raft.InRestart, Restart: &r}})
 }
 
-// AfterCalls calls f from the driver once it has stepped all earlier calls. It inspects twice, because the first
-// inspection may run before the driver has stepped those calls, but the second cannot.
+// AfterCalls calls f from the driver once the driver has processed all earlier calls. It nests two calls of Inspect,
+// because the first callback may run before those calls are processed, but the second cannot.
 func (h *Host) AfterCalls(f func()) {
 	h.Inspect(func([]Report) { h.Inspect(func([]Report) { f() }) })
 }
@@ -157,8 +157,7 @@ func (s countedState) Split(done func()) { s.StateMachine.(Splitter).Split(done)
 // boundless is the allowance of a Host without a disk.
 var boundless = allowance{entries: math.MaxInt64, last: math.MaxInt64}
 
-// noLog stands in for the log actor in a volatile Host. It only receives the few Saves that replace a state, and
-// acknowledges them immediately.
+// noLog stands in for the log actor in a volatile Host. It stores nothing, and acknowledges Saves immediately.
 type noLog struct{ host *Host }
 
 // Receive implements actor.Receiver.

@@ -5,12 +5,12 @@ import (
 	"duva/raft"
 )
 
-// A replica with an empty state installs a long stream while it is still arriving, and only acknowledges a chunk if few
-// others are waiting to be read. The Raft machine knows nothing about this, because the installation cannot finish
-// before the machine has asked for it.
+// If Options.InstallsEarly allows it, a replica with an empty state installs a long stream while it is still arriving.
+// It then only acknowledges a chunk if few others are waiting to be read. The Raft machine doesn't need to know about
+// this, because the installation cannot finish before the machine has asked for it.
 
-// earlyChunks is the number of chunks after which an early installation starts, and the number that may be waiting for
-// it.
+// earlyChunks is the number of chunks after which an early installation starts. It also limits how many acknowledged
+// chunks may then be waiting to be read.
 const earlyChunks = 6
 
 // earlyInstall is an installation that starts before its stream is complete. It is also the message that offers the

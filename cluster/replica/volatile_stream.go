@@ -162,8 +162,8 @@ func (s *streamer) send() {
 		out := t.order.Out
 		out.Message.Chunk, out.Message.Data = chunk, o.chunks[chunk-o.first]
 		t.group.driver.tell(&chunkRead{t.group, t.epoch, out})
-		// The peer has acknowledged all but one window of chunks, but a late response may acknowledge fewer, so keep
-		// two.
+		// Free old chunks. At most one window of chunks is unacknowledged, but a late response may make the Raft
+		// machine go back further, so keep two windows.
 		for ; o.first+2*window < chunk; o.first++ {
 			s.buffered.Add(-int64(len(o.chunks[0])))
 			o.chunks = slices.Delete(o.chunks, 0, 1)
