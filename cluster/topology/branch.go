@@ -10,8 +10,9 @@ import (
 )
 
 // In a cluster without disks, a shard that has lost its quorum restarts empty, on a new branch of its history. This
-// takes two entries. The first closes the shard, and each member drops its replica when it sees that. The second is
-// proposed once every member has either done so or stopped. It lists the founders of the new branch.
+// takes two entries. The first closes the shard, and each member drops its replica when it applies that entry. The
+// second is proposed once every member has either done so or stopped. It lists the new branch's replicas, whose voters
+// become its founders.
 
 // BranchLevel is the lowest feature level at which a shard can restart empty.
 const BranchLevel = level.Branches

@@ -87,7 +87,8 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 		if !t.FixesSpread() {
 			t.SpreadKeys = e.SpreadKeys
 		}
-		if len(t.Shards) == 1 { // splitting the only shard means that the operator has chosen to grow
+		// Splitting the only shard means that the operator has chosen to grow, so allow automatic splits from now on.
+		if len(t.Shards) == 1 {
 			t.SizedFor = 0
 		}
 		t.Split(p.Shard)
@@ -102,7 +103,7 @@ func (t *Topology) Split(shard int) {
 	*t = t.Refined(finer)
 }
 
-// Refined returns a copy of t with the layout finer, which must include all of t's splits and may have more. New shards
+// Refined returns a copy of t with the given layout, which must include all of t's splits and may have more. New shards
 // inherit their ancestor's desired replicas and branch.
 func (t *Topology) Refined(finer *cache.Layout) Topology {
 	next, coarser := *t, t.Layout()
