@@ -24,7 +24,8 @@ import (
 )
 
 // A server that starts in a Redis data directory takes over the append-only files there. It converts them to a dump,
-// which it then loads as usual. The files are not modified, and are ignored on later startups (see takenFile).
+// which it then loads as usual. The files are not modified, and takenFile records them so that later startups don't
+// load them again.
 
 // AppendOnly is a set of Redis append-only files that the server needs to take over.
 type AppendOnly struct {
@@ -36,8 +37,8 @@ type AppendOnly struct {
 }
 
 // FindAppendOnly returns the append-only files in the server's directory, or nil if there are none or the server will
-// not load them. logged says whether the directory has a write-ahead log with the server's keys. The warnings describe
-// files that the server ignores.
+// not load them. The argument logged says whether the directory has a write-ahead log with the server's keys. The
+// warnings describe files that the server ignores.
 func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []string, err error) {
 	a = &AppendOnly{cfg: cfg}
 	err = a.list()

@@ -134,7 +134,7 @@ const nearBytes = 64 << 10
 
 // apply runs the commands in the replication stream until the import ends.
 func (m *importing) apply() error {
-	m.stripes = 1 // from now on, copied keys must stay in order with the stream
+	m.stripes = 1 // from now on use one lane per shard, so that copied keys stay in order with the stream
 	m.enter(importCatches)
 	m.srv.Log.Info("import finished the full sync", "source", m.server.Address, "keys", m.keys)
 	var p resp.Parser
@@ -168,7 +168,7 @@ func (m *importing) apply() error {
 			if args == nil {
 				break
 			}
-			if strings.EqualFold(string(args[0]), "replconf") { // GETACK
+			if strings.EqualFold(string(args[0]), "replconf") { // REPLCONF GETACK requests an acknowledgement
 				outbound.Signal(m.asked)
 			}
 			m.adoptBloomDefaults(args[0])
@@ -197,7 +197,7 @@ func (m *importing) apply() error {
 			m.mu.Lock()
 			m.handled = handled
 			m.mu.Unlock()
-			outbound.Signal(m.moved) // the lanes may already have received all replies
+			outbound.Signal(m.moved) // the applied offset may have advanced, if the lanes already have all replies
 		}
 	}
 }
@@ -227,7 +227,7 @@ func (m *importing) replied(job *laneJob, errText string) {
 	case m.skips != nil && m.skips.handleReply(command, errText):
 	case m.stream != nil:
 		err = m.plan.Ended(job.db, command, importer.Result{Fault: errText, Sent: job.queued, Came: m.srv.Node.Now()})
-	case errText != "": // a restore has no replication stream, so the failure cannot be due to a late command
+	case errText != "": // a restore, which has no replication stream
 		err = m.plan.Failed(job.db, command, errText)
 	}
 	if err != nil {
@@ -237,7 +237,7 @@ func (m *importing) replied(job *laneJob, errText string) {
 
 // appliedLocked returns the offset up to which the stream has been applied locally. The caller must hold m.mu.
 func (m *importing) appliedLocked() int64 {
-	applied := m.handled // read before the lanes, because later commands have higher offsets
+	applied := m.handled // a command that is queued later cannot have a lower offset
 	for _, l := range m.lanes {
 		if offset, ok := l.oldest(); ok {
 			applied = min(applied, offset)

@@ -16,9 +16,9 @@ import (
 // copyBatchSize is the number of keys fetched in one request to the source.
 const copyBatchSize = 128
 
-// copyKeys copies the current values of keys from the source. read is readDump or readText. sourceTimeout applies to
-// each key separately. With force, a key whose value this server cannot store is left unchanged instead of causing an
-// error.
+// copyKeys copies the current values of keys from the source. The argument read is the command to use, readDump or
+// readText. sourceTimeout applies to each key separately. With force, a key whose value this server cannot store is
+// left unchanged instead of causing an error.
 func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, force bool) error {
 	c.Out = c.Out[:0]
 	for _, key := range keys {

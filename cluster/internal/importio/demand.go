@@ -24,7 +24,7 @@ func (d *demand) has(key []byte) bool { return slices.Contains(d.all.storing(key
 type demands struct {
 	layout  *cache.Layout
 	byShard [][]*demand // servers that store each shard, leader first
-	written []*demand   // the demands whose key is set
+	written []*demand   // the leaders that will receive writes
 }
 
 // placement is a node's knowledge of where keys are stored.

@@ -22,11 +22,11 @@ import (
 )
 
 // Redis and this server may use a directory alternately, or even at the same time. So the server records which Redis
-// files it has taken over. It warns about all others, and never overwrites any other Redis dump without keeping a copy.
-// File timestamps cannot identify the files, because both servers write on shutdown, and copying a file changes its
-// timestamp.
+// files it has taken over. It warns about the others, and makes a copy of such a dump before replacing it (see
+// dumpKeeper). File timestamps cannot identify the files, because both servers write on shutdown, and copying a file
+// changes its timestamp.
 
-// takenFile stores the two stamps in taken, one per line.
+// takenFile stores the two fields of type taken, one per line.
 const takenFile = datadir.FromRedis
 
 // taken holds the stamps (fingerprints) of the Redis files that the server most recently took over. An empty stamp
@@ -121,7 +121,8 @@ func unloadedDump(cfg *config.Config) (warnings []string) {
 }
 
 // CheckDirectory reads the dump or append-only files that the next startup would load, and returns the warnings and
-// error that it would produce. logged says whether the directory has a write-ahead log with the server's keys.
+// error that it would produce. The argument logged says whether the directory has a write-ahead log with the server's
+// keys.
 func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
 	files, warnings, err := FindAppendOnly(cfg, logged)
 	switch {
@@ -224,8 +225,8 @@ type dumpKeeper struct {
 
 	mu    sync.Mutex
 	known string // stamp of the dump that this process found at startup or last wrote
-	// kept is the path of the Redis dump that this process preserved. The next one overwrites it, so that a Redis that
-	// is still running cannot fill the disk.
+	// kept is the path at which this process preserved a Redis dump. Later Redis dumps are preserved at the same path,
+	// so that a Redis that is still running cannot fill the disk.
 	kept string
 }
 

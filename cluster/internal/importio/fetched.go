@@ -15,11 +15,11 @@ import (
 )
 
 // OwnData describes any data in the server's directory that a backup must not replace, or returns "" if there is none.
-// It is for servers without a write-ahead log. A file written by FetchDump does not count, or a server that never saves
-// would go back to the same old backup on every startup.
+// It is for servers without a write-ahead log. A file written by FetchDump does not count, because otherwise a server
+// that never saves would go back to the same old backup on every startup.
 func OwnData(cfg *config.Config) string {
 	dump := dumpPath(cfg)
-	// If this file is missing, any dump counts as the server's own.
+	// If datadir.Fetched is missing, any dump counts as the server's own.
 	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10)
 	present := stampOf(dump)
 	fetched := present != "" && slices.Contains(strings.Split(string(noted), "\n"), present)

@@ -21,9 +21,9 @@ import (
 // (pipelined connections to the shard leaders), regardless of their number.
 const fillWindow = 4 << 20
 
-// Fill restores a dump into a cluster that is not yet serving clients, like Restore with Replace. It makes one attempt,
-// and calls progress with the number of bytes restored so far. On success, missing describes anything that was not
-// restored.
+// Fill restores a dump into a cluster that is not yet serving clients, like Restore with Replace. It retries failed
+// keys (see repeat), but leaves it to the caller to start over after an error. It calls progress with the number of
+// bytes restored so far. On success, the result describes anything that was not restored.
 func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func(int64)) (missing []string, err error) {
 	m, err := s.newRestore(Replace)
 	if err != nil {
@@ -99,8 +99,8 @@ func (m *importing) confirm() error {
 	return err
 }
 
-// shortage describes how many of a dump's keys did not fit, and how much memory they need. It returns "" if all keys
-// are present. full says whether a server rejected a write because it was out of memory.
+// shortage describes how many of a dump's keys did not fit, and how much memory they need. It returns "" if no keys are
+// missing for lack of memory. The argument full says whether a server rejected a write because it was out of memory.
 func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) {
 	here, err := m.askTargetStats()
 	if err != nil || !full && here.evictions.since(nil) == 0 {

@@ -12,8 +12,8 @@ import (
 	"duva/resp"
 )
 
-// CatchUpTime is how long FINISH waits without progress while the source is still accepting writes. If FINISH is
-// allowed a longer pause, that applies instead. Tests raise it.
+// CatchUpTime is how long FINISH waits without progress while the source is still accepting writes. If FINISH was given
+// a longer maximum pause, it waits that long instead. Tests raise CatchUpTime.
 var CatchUpTime = 10 * time.Second
 
 // finished is the result of IMPORT FINISH.
@@ -46,7 +46,7 @@ func (f finished) write(to *resp.Reply) {
 }
 
 // finish ends the import once this server has all of the source's writes, and leaves the source rejecting writes. If it
-// fails, the import continues and the source keeps accepting writes.
+// fails, the import continues, and the source accepts writes again unless the error says otherwise.
 func (m *importing) finish(maxPause time.Duration, force bool) (done finished, err error) {
 	m.mu.Lock()
 	state := m.state
@@ -69,9 +69,9 @@ func (m *importing) finish(maxPause time.Duration, force bool) (done finished, e
 	return done, nil
 }
 
-// finishing is one attempt at FINISH. It does as much as possible before making the source reject writes, because Redis
-// sends that rejection even during a pause. Keys whose commands could not run locally have been set aside, and the
-// recopier copies their values from the source. The phases are:
+// finishing is one attempt at FINISH. It does as much as possible before making the source reject writes, because
+// clients then get errors at once, even during CLIENT PAUSE. Keys whose commands could not run locally have been set
+// aside, and the recopier copies their values from the source. The phases are:
 //
 //	the source accepts writes    catch up, and copy the keys that were set aside
 //	writes are paused            do both again for the last writes, and compare the keys
@@ -190,8 +190,8 @@ func (f *finishing) takeOver(maxPause time.Duration) error {
 	return nil
 }
 
-// complete makes the local keys match a source that is not running any writes, and returns the source's offset. It does
-// nothing if that offset still equals earlier, the result of a previous call.
+// complete makes the local keys match a source that is not running any writes, and returns the source's offset. The
+// argument earlier is the result of the previous call, or -1. If the offset has not changed, there is nothing to do.
 func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err error) {
 	m := f.m
 	offset, keys, err := m.position(f.source)
@@ -217,8 +217,8 @@ func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err 
 	return offset, m.checkComplete(keys)
 }
 
-// copyAside asks the recopier to copy the keys whose commands could not run locally, and waits for it. until is passed
-// to poll.
+// copyAside asks the recopier to copy the keys whose commands could not run locally, and waits for it. See poll for the
+// deadline.
 func (f *finishing) copyAside(until time.Time) error {
 	m, request := f.m, &copyRequest{force: f.force}
 	m.copyRequest.Store(request)
@@ -299,8 +299,8 @@ func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, 
 	return offset, keys, err
 }
 
-// isOtherFeed reports whether the INFO fields come from a Duva node whose replication offsets differ in meaning from
-// the import's, because its feed has another ID.
+// isOtherFeed reports whether the INFO fields come from a Duva node whose replication stream (feed) is not the one that
+// the import follows. Its offsets cannot be compared with the import's.
 func (m *importing) isOtherFeed(facts map[string]string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

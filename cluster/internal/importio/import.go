@@ -12,16 +12,16 @@
 // yet to be written to origins:
 //
 //   - A standalone server puts the keys directly into its shards.
-//   - In a takeover, the first node of a cluster writes the keys to its logs, so that replicas receive them. All keys
-//     must fit on that node.
+//   - The first node of a new cluster writes the keys to its logs, so that replicas receive them. All keys must fit on
+//     that node.
 //
 // The second way is through the lanes, which reach all nodes. Two methods use it. Both send the keys with
 // importing.create, and use importing.repeat to retry those that fail because of a failover:
 //
-//   - Server.Fill initializes a cluster from restore-from or a large file. No clients are served yet, so it
-//     overwrites keys and never rolls back.
-//   - Server.Restore serves /api/restore while clients are active, so it checks permissions, memory and existing keys
-//     before it writes.
+//   - Server.Fill initializes a cluster from restore-from or a large file. No clients are served yet, so it overwrites
+//     keys and never rolls back.
+//   - Server.Restore serves /api/restore while clients are active, so before it writes, it checks permissions, and
+//     either memory or existing keys.
 package importio
 
 import (
@@ -56,7 +56,8 @@ type Server struct {
 	last atomic.Pointer[importing] // the most recent import, or nil
 }
 
-// importing is the state of one import from a Redis server (see package importer). Its goroutines are:
+// importing is the state of one import from a Redis server (see package importer), or of one restore. An import's
+// goroutines are:
 //
 //	run     receives the dump, loads it, and applies the replication stream
 //	follow  copies the stream from the source into a spool, and reconnects if necessary
@@ -78,7 +79,7 @@ type importing struct {
 	stripes int // number of lanes in use per shard
 	stream  *Spool
 	first   int64         // the dump's replication offset; constant once the lanes have a command
-	moved   chan struct{} // signaled when handled grows or a lane receives replies; see await
+	moved   chan struct{} // signaled when m.handled grows or a lane receives replies; see await
 	asked   chan struct{} // signaled when the source requests an acknowledgement
 
 	sourceMemory int64 // the source's used_memory when the import began
@@ -263,7 +264,7 @@ func (m *importing) begin() (*sourceConn, error) {
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.Close)
-	// A server that does not answer now is later charged with all of its evictions.
+	// If a server does not answer now, all of its evictions will later be attributed to this import.
 	before, unknown := m.askTargetStats()
 	facts := importer.Facts(string(info.Text))
 	m.noteSource(facts)
