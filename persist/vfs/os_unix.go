@@ -24,8 +24,8 @@ func flock(f *os.File) error {
 	return err
 }
 
-// Free returns the free space of the file system, without the part that is reserved for root. Some file systems, such
-// as ramfs, report no size.
+// Free returns the free space of the file system, without the part that is reserved for root. The result is unknown on
+// file systems that report no size, such as ramfs.
 func (d osDisk) Free() (bytes int64, known bool) {
 	var s syscall.Statfs_t
 	if again(func() error { return syscall.Statfs(d.top, &s) }) != nil || s.Blocks == 0 {

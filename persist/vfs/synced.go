@@ -3,7 +3,7 @@ package vfs
 import "io/fs"
 
 // WriteSynced writes p at off and returns once it is durable. It may not sync other changes to the file, so call Sync
-// if there are any. For whole 4 KiB blocks in preallocated space, it uses less CPU than WriteAt followed by Sync. As
+// if there are any. For whole 4 KiB blocks in preallocated space, it can use less CPU than WriteAt followed by Sync. As
 // with Sync, the program must stop after an error. A File implemented in another package can provide its own
 // WriteSynced method.
 func WriteSynced(file File, p []byte, off int64) error {
