@@ -64,7 +64,7 @@ func (m *Machine) Standing() Standing {
 }
 
 // Survives reports whether a group can still elect a leader, that is, whether one of its replicas can win a majority of
-// the voters in its configuration. all must describe every replica in one branch at a single moment.
+// the voters in its configuration. The slice must describe every replica in one branch at a single moment.
 func Survives(all []Standing) bool {
 	return slices.ContainsFunc(all, func(candidate Standing) bool {
 		votes := 0

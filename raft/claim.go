@@ -1,13 +1,13 @@
 package raft
 
-// A read needs a quorum to confirm that no later term has started. A round of heartbeats does that with one Step on
-// each replica. But confirming changes no state, so the caller can also collect confirmations for many groups at once:
+// A read needs a quorum to confirm that no later term has started. A round of heartbeats does that, but costs a Step on
+// each replica. Confirming changes no state, so the caller can instead collect confirmations for many groups at once:
 //
 //  1. After the read has arrived, the leader makes a Claim and records its commit index.
-//  2. The witness named in the claim Confirms it.
+//  2. The witness, another voter that the claim names, checks the claim with Confirms.
 //  3. The leader answers the read once it has applied that index, provided that it still makes the same claim.
 //
-// This doesn't renew any lease or delay any election. If any step fails, the caller passes the read to Step.
+// This doesn't renew any lease or delay any election. If any of this fails, the caller passes the read to Step.
 
 // Claim states that a replica leads its group.
 type Claim struct {
@@ -19,8 +19,8 @@ type Claim struct {
 	Version         Index  // the configuration in which leader and witness form a quorum
 }
 
-// Claim returns this leader's claim and the witness's node, if the leader and one other voter form a quorum. ok is
-// false if they don't, after a seal, and during a membership change or leadership transfer.
+// Claim returns this leader's claim and the witness's node. ok is false if one witness is not enough (see
+// needsOneWitness), or if no suitable voter is responding.
 func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
 	if !m.needsOneWitness() {
 		return c, node, false
@@ -35,7 +35,8 @@ func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
 }
 
 // needsOneWitness reports whether this replica is the leader, and one other voter is enough to confirm its commit
-// index.
+// index. That requires a group of two or three voters that is not sealed, with no membership change or leadership
+// transfer in progress.
 func (m *Machine) needsOneWitness() bool {
 	config := m.config()
 	calm := m.settled() && config.Version <= m.commit && !m.transfer.active && !m.snap.stateless()

@@ -37,12 +37,12 @@ type comparison struct {
 	number Round // counts the comparisons within the term
 	index  Index
 	own    testimony
-	order  uint64 // the number of the last SnapDigest
+	order  uint64 // sequence number of the last SnapDigest, used to ignore stale results
 
 	disputed bool // see View.Disputed
 }
 
-// beginComparison asks all members for their digests, unless a comparison is already in progress.
+// beginComparison asks the responsive members for their digests, unless a comparison is already in progress.
 func (m *Machine) beginComparison() {
 	if !m.settled() || m.lead.compareAt != 0 || m.config().Sealed {
 		return
@@ -110,7 +110,8 @@ func (m *Machine) onCompare(msg *Message) {
 	if c.term != m.term || msg.Round > c.number {
 		m.joinComparison(msg.Round, msg.Prev, msg.Asked == m.cfg.Release)
 	}
-	// A lagging replica stays silent, so that the leader doesn't wait for it forever.
+	// A replica that has yet to apply the entry sends no reply. It then times out and abstains, instead of keeping the
+	// leader waiting indefinitely.
 	if c.own.stage != digesting || m.applied >= c.index {
 		m.testify()
 	}
@@ -216,8 +217,8 @@ func (m *Machine) testimonyOf(member ReplicaID) testimony {
 	return m.peer(member).testimony
 }
 
-// onVerdict only accepts the verdict of the latest comparison. Since an earlier one, this replica may have become part
-// of a majority that outvoted another replica.
+// onVerdict only accepts the verdict of the latest comparison. An older verdict is unsafe, because this replica may
+// since have been part of a majority that outvoted another replica.
 func (m *Machine) onVerdict(msg *Message) {
 	c := &m.comparison
 	if c.term == m.term && msg.Round == c.number {
@@ -229,7 +230,7 @@ func (m *Machine) accept(verdict *Message) {
 	c := &m.comparison
 	c.disputed = verdict.Unsure
 	outvoted := c.own.stage == digested && verdict.Cut.Index == c.index && verdict.Cut.State != c.own.digest
-	if outvoted && !m.config().Sealed { // a sealed group's children compare their own states
+	if outvoted && !m.config().Sealed { // a sealed group has split, and its children run their own comparisons
 		m.becomeOdd()
 	}
 	c.own = testimony{}

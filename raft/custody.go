@@ -45,8 +45,9 @@ func (m *Machine) halting() bool { return m.custody.halt.Kind != 0 }
 // SetOldPeers sets whether other members may be running a release before 0.6.0, which cannot report its history.
 func (m *Machine) SetOldPeers(may bool) { m.oldPeers = may }
 
-// mayDelete reports whether the log and the state may be deleted, as msg demands, under the rule in the package
-// documentation. If not, it takes the next step toward allowing that, and relies on the sender to repeat its demand.
+// mayDelete reports whether the rule in the package documentation allows the log and the state to be deleted, as msg
+// demands. If not, it asks for the sender's history or starts setting the state aside, and relies on the sender to
+// repeat its demand.
 func (m *Machine) mayDelete(msg *Message) bool {
 	switch {
 	case !m.cfg.Guards || m.self == 0:
@@ -57,12 +58,12 @@ func (m *Machine) mayDelete(msg *Message) bool {
 		m.measureLoss(msg)
 		return false
 	}
-	own := m.beforeSeal(m.commit)       // the children don't have the no-ops after a seal
-	if m.doubt.Cause == unsyncedCause { // the fsync policy only excuses losing entries after doubt.From
+	own := m.beforeSeal(m.commit)       // after a split, the child groups lack the no-ops that follow the seal
+	if m.doubt.Cause == unsyncedCause { // the fsync policy allows losing the entries after doubt.From
 		own = min(own, m.doubt.From)
 	}
 	switch m.compareHistory(msg, own) {
-	case undecided: // there is no timeout, or lost responses could destroy the only copy
+	case undecided: // never time out, because lost responses could then destroy the only copy
 		m.askHistory(msg)
 		return false
 	case contradicted:
@@ -74,8 +75,8 @@ func (m *Machine) mayDelete(msg *Message) bool {
 	return true
 }
 
-// mayExcuse reports whether the loss that the replica is waiting to halt for may be one that the fsync policy allows.
-// It cannot be if anything was committed since startup, which shows that the group still had all entries after the
+// mayExcuse reports whether the replica is waiting to halt because of lost entries, and the fsync policy may allow that
+// loss. It does not if anything was committed since startup, because the group then still had all entries after the
 // power failure.
 func (m *Machine) mayExcuse() bool {
 	c := &m.custody
@@ -107,8 +108,8 @@ func (m *Machine) receiveWhileHalting(msg *Message) {
 	}
 }
 
-// askHistory asks the sender of a demand for its history. The sender may belong to a descendant group, whose history
-// continues this group's.
+// askHistory asks for the history of the sender of demand, a message that would delete this replica's entries. The
+// sender may belong to a descendant group (after a split), whose history continues this group's.
 func (m *Machine) askHistory(demand *Message) {
 	if demand.Kind == 0 || len(demand.Runs) > 0 { // there is no sender, or it has already sent its history
 		return
@@ -124,7 +125,8 @@ func (m *Machine) askHistory(demand *Message) {
 	m.out.Send[len(m.out.Send)-1].Message.Fence = demand.Fence
 }
 
-// sendGone tells a message's sender that replica subject was removed, and includes the history needed to check that.
+// sendGone replies with a MsgGone that includes this replica's history. It names the removed replica in subject, unless
+// that is 0.
 func (m *Machine) sendGone(to *Message, subject ReplicaID) {
 	gone := Message{Kind: MsgGone, Subject: subject, Runs: m.History()}
 	if gone.Runs != nil {
@@ -152,8 +154,9 @@ func (m *Machine) postponesHalt(e Evidence) bool {
 	return true
 }
 
-// lastToApply returns the last entry that should be applied to the state. A contradicted replica no longer serves
-// anyone, so it applies its whole log, because a client may have seen a commit that the replica never learned of.
+// lastToApply returns the last entry that should be applied to the state. A replica that is about to set its state
+// aside no longer serves anyone, so it applies its whole log: a client may have seen a commit that the replica never
+// learned of.
 func (m *Machine) lastToApply() Index {
 	if m.halting() && !m.mayExcuse() {
 		return m.log.last
@@ -167,7 +170,7 @@ func (m *Machine) advanceHalt() {
 	switch {
 	case !m.halting() || m.mayExcuse():
 		return
-	case c.ordered || m.now < c.retryAt: // each attempt reads the whole state
+	case c.ordered || m.now < c.retryAt: // back off, because each attempt reads the whole state
 		return
 	case m.snap.stateless() || m.handed < m.lastToApply(): // the file would omit writes that a client may have seen
 		return

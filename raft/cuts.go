@@ -1,7 +1,7 @@
 package raft
 
-// Without Options.Release, every acknowledgement carries the state hash of its sender's newest snapshot. If two
-// snapshots at the same index differ, both replicas halt, because either one may be wrong.
+// Without Options.Release, the acknowledgement of an Append carries the state hash of its sender's newest snapshot. If
+// two snapshots at the same index differ, both replicas halt, because either one may be wrong.
 
 // noteCut remembers the newest snapshot's state hash, if hashes are being compared.
 func (m *Machine) noteCut(ref *SnapRef) {

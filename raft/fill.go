@@ -15,8 +15,8 @@ func (m *Machine) Fills() bool {
 	return false
 }
 
-// fills reports whether a peer is catching up from a snapshot and making progress. It allows for the peer acknowledging
-// nothing while it verifies the file.
+// fills reports whether a peer is catching up from a snapshot and making progress. A peer acknowledges nothing while it
+// verifies the complete file, so during that time it only has to answer heartbeats.
 func (m *Machine) fills(p *peer) bool {
 	if p.lost || p.rests || p.file == nil && !p.restored {
 		return false

@@ -16,11 +16,12 @@ const (
 	termSpread = 1 << 16
 
 	// maxFailedElections is the largest gap between a replica's term and its log's last term that is attributed to
-	// failed elections.
+	// failed elections. A larger gap suggests that some candidate has skipped terms; see nextTerm.
 	maxFailedElections = 64
 )
 
-// History returns the runs of the committed entries, as far back as they are known. It is nil without Options.Guards.
+// History returns the runs of the committed entries, as far back as they are known. It is nil without Options.Guards,
+// and on a halted replica.
 func (m *Machine) History() []Run { return m.historyUpTo(m.commit) }
 
 // historyUpTo returns the history up to a committed entry. The result is never modified.
@@ -78,7 +79,7 @@ func (m *Machine) termsAt(i Index) (low, high Term) {
 	return term, term
 }
 
-// contradicts reports whether the committed entry i has a term other than the given one.
+// contradicts reports whether the committed entry i is known to have a term other than the given one.
 func (m *Machine) contradicts(i Index, term Term) (ours Term, differs bool) {
 	low, high := m.termsAt(i)
 	return high, term < low || term > high
@@ -121,9 +122,11 @@ func (m *Machine) compareHistory(msg *Message, own Index) kinship {
 }
 
 // confirmsByTerm reports whether a message comes from the leader that wrote our last entry, and which therefore has our
-// whole log. Any other replica may only have heard of that term, so its history must be checked. A MsgGone without a
-// history is trusted: it comes from a leader, a halted replica, or a release before 0.6.0, which has no better
-// evidence. A descendant's terms don't count, because they belong to another group.
+// whole log. Any other replica may only have heard of that term, so its history must be checked. A descendant's terms
+// don't count, because they belong to another group.
+//
+// Any replica may send a MsgGone, so it only counts if it has no history and its sender has not halted. It then comes
+// from a leader, or from a release before 0.6.0, which has no better evidence.
 func (m *Machine) confirmsByTerm(msg *Message) bool {
 	hearsay := msg.Kind == MsgGone && (len(msg.Runs) > 0 || msg.Doubt == Votes)
 	return msg.Term == m.log.lastTerm() && msg.Fence.Group == m.fence.Group && !hearsay
@@ -146,10 +149,13 @@ func historyIn(msg *Message) ([]Run, Index) {
 // rolled back, it has forgotten terms.
 func (m *Machine) mayHaveForgotten() bool { return m.cfg.Guards && m.life > 1 && !m.knewLeader }
 
-// nextTerm returns the term for a new election. Voters that have forgotten a term could elect a second leader in it,
-// and no history would reveal that the logs differ. So they skip a random number of terms. So does a replica that has
-// only heard of such a term, because that term's leader may continue without this replica and hand the next term to
-// another one.
+// nextTerm returns the term for a new election. That is normally the next one, and always is in a leadership transfer
+// (force is not 0). But the candidate skips a random number of terms in two cases:
+//
+//   - A voter may have forgotten a term. It could help elect a second leader in that term, and no history would reveal
+//     that the logs differ.
+//   - The candidate has heard of such a skip, but has no entry from the resulting term. That term's leader may continue
+//     without the candidate, and hand the next term to another replica.
 func (m *Machine) nextTerm(force Term) Term {
 	heardOfSkip := m.cfg.Guards && m.term > m.log.lastTerm()+maxFailedElections
 	if force != 0 || !m.ballot.forgetful && !heardOfSkip {

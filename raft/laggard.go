@@ -8,8 +8,10 @@ type Laggard struct {
 }
 
 const (
-	progressWithin = 2000 * Millisecond // a peer that acknowledges nothing for this long is not a Laggard
-	streamPause    = 1000 * Millisecond // nor is a stream's receiver that is silent for this long
+	// progressWithin is how recently a Laggard must have acknowledged something, unless it is Installing.
+	progressWithin = 2000 * Millisecond
+	// streamPause is how long a volatile leader tolerates silence from a learner or a snapshot stream's receiver.
+	streamPause = 1000 * Millisecond
 )
 
 // Laggard returns the laggard that is furthest behind.
@@ -55,6 +57,6 @@ func (m *Machine) advances(p *peer) bool {
 	return present && !p.down && (m.now <= p.fed+progressWithin || m.loadsStream(p))
 }
 
-// loadsStream reports whether a peer is installing a stream, or applying the entries that arrived in the meantime.
-// Those are the only reasons for a volatile replica to report itself as unfit to lead.
+// loadsStream reports whether a volatile peer seems to be installing a snapshot stream, or applying the entries that
+// arrived in the meantime. Those are the usual reasons for such a peer to report itself as unfit to lead.
 func (m *Machine) loadsStream(p *peer) bool { return m.cfg.Volatile && p.unfit }

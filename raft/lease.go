@@ -37,7 +37,7 @@ type heldLease struct {
 // grantedLease is the leader's record of a peer's lease.
 type grantedLease struct {
 	until Time // 0 if there is no lease
-	asked Time // time of the newest granted request, on the peer's clock in its current life
+	asked Time // time of the newest granted request, on the clock of the peer's process (see life)
 	life  uint64
 
 	promptness
@@ -46,14 +46,14 @@ type grantedLease struct {
 // wantedFor is how long a follower keeps renewing its lease after InLease.
 const wantedFor = 1000 * Millisecond
 
-// mayHold reports whether this replica could use a lease.
+// mayHold reports whether this replica wants a lease and is able to use one.
 func (m *Machine) mayHold() bool {
 	follows := m.role == Follower && m.leader != 0 && !m.config().Sealed
 	sound := m.doubt.Kind == NoDoubt && !m.unfit() && !m.snap.stateless() && !m.halting()
 	return follows && sound && !m.stops && m.now < m.lease.wanted
 }
 
-// tendLease returns or renews a follower's lease. It runs at the end of each Step.
+// tendLease requests, renews or gives up a follower's lease. It runs at the end of each Step.
 func (m *Machine) tendLease() {
 	l := &m.lease
 	if l.wanted == 0 {
@@ -86,7 +86,7 @@ func (m *Machine) dispatchLease(msg *Message) {
 	}
 }
 
-// onLeaseResp accepts a lease, or returns the current one if the leader is recalling it.
+// onLeaseResp accepts a lease, or gives up the current one if the leader is recalling it.
 func (m *Machine) onLeaseResp(msg *Message) {
 	if msg.Term != m.term || msg.From != m.leader || msg.Asked != m.life {
 		return
@@ -120,8 +120,8 @@ func (m *Machine) onLease(msg *Message) {
 		}
 		return
 	}
-	// A peer that has restarted may have lost entries that it acknowledged, and rule 3 would not wait for it to get
-	// them again.
+	// A peer that has restarted (p.again) may have lost entries that it acknowledged, and rule 3 would not wait for it
+	// to get them again.
 	if !m.deservesLease(p) || p.again || m.transfer.active {
 		m.recallLease(p)
 		return
@@ -178,8 +178,8 @@ func (m *Machine) knownToHolders(majority Index) Index {
 	return known
 }
 
-// keepLeasesOfRemoved remembers the leases of removed peers, and must be called before syncPeers. A removed peer
-// receives no more entries, so it doesn't learn that it was removed.
+// keepLeasesOfRemoved remembers the leases of removed peers, and must be called before syncPeers drops those peers. A
+// removed peer receives no more entries, so it may not learn of its removal, and may use its lease until that expires.
 func (m *Machine) keepLeasesOfRemoved() {
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; m.config().find(p.id) == nil {

@@ -11,10 +11,12 @@ const (
 
 	minLeaseRest = 1000 * Millisecond
 	maxLeaseRest = 64 * minLeaseRest
-	restHalvesIn = 5000 * Millisecond // so a rare pause, such as a GC, only costs the minimum rest
+	// restHalvesIn is the half-life of the backoff. It ensures that a rare pause, such as a GC, only costs
+	// minLeaseRest.
+	restHalvesIn = 5000 * Millisecond
 
-	// A sample that comes at least rareSample after the previous one has more weight. After oldSample, the mean is
-	// discarded.
+	// A latency sample that comes at least rareSample after the previous one has more weight in the mean. If there is
+	// no sample for oldSample, a peer's mean is discarded.
 	rareSample = 100 * Millisecond
 	oldSample  = 10_000 * Millisecond
 )
@@ -109,7 +111,8 @@ func (m *Machine) deservesLease(p *peer) bool {
 		m.beginRound(true)
 	}
 	m.noteAsking(p)
-	if p.roundSent < l.since { // responses to earlier rounds may have been delayed, so they don't show the distance
+	// Responses to rounds before l.since may have been held back, so they don't show the network distance.
+	if p.roundSent < l.since {
 		return false
 	}
 
@@ -122,7 +125,7 @@ func (m *Machine) deservesLease(p *peer) bool {
 	}))
 	farther := max(g.trip-quorumTrip, 0)
 	g.farther += (farther - g.farther) / 16
-	if m.now >= g.asksUntil { // its entries may have been withheld until now; see spare.go
+	if m.now >= g.asksUntil { // it has only now started asking, and may have looked slow as a spare (see spare.go)
 		g.delay, g.farther = stopwatch{}, farther
 	}
 	g.asksUntil = m.now + wantedFor

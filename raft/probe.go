@@ -2,12 +2,12 @@ package raft
 
 // Heartbeats overtake entries and chunks, so a heartbeat response doesn't prove that any data was lost: the link or the
 // disk may just be slow. So when a peer makes no progress, the leader probes it with an empty Append, which follows the
-// data on the same connection and refers to the last entry sent. The leader only resends data if the peer rejects that
+// data on the same connection and refers to the last entry sent. The leader resends the data if the peer rejects that
 // Append.
 
 // tip is the end of the data that a leader has sent to a peer.
 type tip struct {
-	index Index // the last entry sent, or 0 if no Append is in flight
+	index Index // the last entry sent, or 0 after a rewind or a snapshot chunk
 	term  Term
 	chain uint64
 	round Round // probes from later rounds were sent after the data
@@ -23,7 +23,7 @@ func (m *Machine) tipOf(msg *Message) tip {
 	return t
 }
 
-// probe finds out whether a peer has received all that was sent to it.
+// probe finds out whether a peer has received all that was sent to it. If there is no tip to ask about, it rewinds.
 func (m *Machine) probe(p *peer) {
 	p.beats = 0
 	switch {
@@ -47,8 +47,8 @@ func (m *Machine) sendProbe(p *peer, t tip) {
 	}, 0)
 }
 
-// reconnect handles a peer's restart or new connection. Messages in flight may have been lost, but acknowledged entries
-// have not.
+// reconnect probes a peer that has restarted, or whose connection was lost or reopened, because messages in flight may
+// have been lost.
 func (m *Machine) reconnect(p *peer) {
 	p.patience = 0
 	if p.state == streaming {
@@ -66,7 +66,7 @@ func (p *peer) lacksTip(refusal *Message) bool {
 	return refusal.Prev == end && refusal.Round > p.tip.round
 }
 
-// rewind treats the messages in flight as lost. The leader resends from next, or from the first unacknowledged chunk.
+// rewind treats the messages in flight as lost. The leader resends from p.next, or from the first unacknowledged chunk.
 func (p *peer) rewind() {
 	p.flying, p.rests, p.tip = 0, false, tip{}
 	if p.state != restoring {
@@ -74,7 +74,7 @@ func (p *peer) rewind() {
 		return
 	}
 	p.waits, p.chunk = true, p.acked
-	if p.file != nil { // the response to any chunk says how many chunks the peer has
+	if p.file != nil { // resend at least one chunk, because the response says how many chunks the peer has
 		p.chunk = min(p.acked, p.file.Chunks-1)
 	}
 }

@@ -21,7 +21,7 @@ func (m *Machine) Progress() Progress {
 	return p
 }
 
-// noteGoal records the commit index in a leader's message. No protocol decision depends on it.
+// noteGoal records the commit index in a leader's message. Safety does not depend on it.
 func (m *Machine) noteGoal(msg *Message) {
 	m.goal = max(m.goal, msg.Commit)
 	if msg.Kind == MsgHeartbeat {

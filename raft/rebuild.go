@@ -41,7 +41,7 @@ func (m *Machine) becomeOdd() {
 	}
 }
 
-// leadWhileOdd makes an odd leader try to hand over leadership.
+// leadWhileOdd makes an odd leader try to hand over leadership. A volatile one stops being odd after pardonAfter.
 func (m *Machine) leadWhileOdd() {
 	if m.cfg.Volatile && m.now >= max(m.lead.since, m.lead.oddSince)+pardonAfter {
 		m.odd, m.asksRebuild = false, false
@@ -79,7 +79,7 @@ func (p *peer) endRebuild() {
 // rebuilding reports whether a peer is waiting for, or receiving, the snapshot for a rebuild.
 func (p *peer) rebuilding() bool { return p.rebuild.index != 0 && p.state == restoring }
 
-// advanceRebuilds takes the next step for each peer that is asking for a new state.
+// advanceRebuilds starts, continues or abandons the rebuild of each peer that is asking for a new state.
 func (m *Machine) advanceRebuilds() {
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
@@ -132,8 +132,8 @@ func (m *Machine) holdsForRebuild(p *peer) bool {
 }
 
 // canDoWithout reports whether this replica must not install a snapshot, because its log already has the snapshot's
-// last entry. A replica that is asking for a new state still accepts a snapshot that ends where its log ends, unless
-// one of its own files has the same name.
+// last entry. A replica that is asking for a new state still accepts a snapshot that ends where its log ends, unless it
+// may have its own snapshot at that index, whose file would have the same name.
 func (m *Machine) canDoWithout(ref *SnapRef) bool {
 	if m.asksRebuild && ref.Index == m.log.last && ref.Index > m.snap.floor && !m.snap.taking {
 		return false

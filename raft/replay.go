@@ -5,11 +5,12 @@ package raft
 // others, and offers them the leadership if it wins. It never refuses to lead, because it may have the only complete
 // log.
 
-// promptLap is the longest that a lap may take for the replica to count as caught up.
+// promptLap is the longest that a lap (see replay) may take for the replica to count as caught up.
 const promptLap = 500 * Millisecond
 
-// replay tracks a new state until it has caught up. Because clients keep writing, it proceeds in laps, each of which
-// applies the entries that were committed when the lap started. A new state starts with the zero value.
+// replay tracks a newly loaded state until it has caught up with the log. Because clients keep writing, it proceeds in
+// laps, each of which applies the entries that were committed when the lap started. It is reset when a snapshot is
+// installed.
 type replay struct {
 	goal      Index // the last entry of the current lap
 	began     Time  // when the current lap started

@@ -97,8 +97,9 @@ func (m *Machine) beBorn(b *Birth) {
 	m.snap = snapshots{floor: b.Index, installing: true, leans: true}
 }
 
-// inherit records that the state machine has received its part of the parent's state. The first snapshot doesn't wait
-// for a committed entry, because that may need the vote of an empty replica, which in turn needs the snapshot.
+// inherit records that the state machine has received its part of the parent's state. It takes the child's first
+// snapshot right away, because committing an entry first may need an empty replica, which cannot acknowledge entries
+// until it has that snapshot.
 func (m *Machine) inherit(campaigns bool, history []Run) {
 	if !m.snap.leans || !m.snap.installing || m.role == Halted {
 		return

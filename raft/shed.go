@@ -22,8 +22,9 @@ func (m *Machine) shedFor(stream *SnapRef) {
 // stateless reports whether the state machine has no complete state.
 func (s *snapshots) stateless() bool { return s.installing || s.shed != 0 }
 
-// onShed handles the rejection from a peer that has shed its state and needs a stream that includes entry committed. A
-// new leader may not know yet that the entry is committed, and may be unable to commit anything without this peer.
+// onShed handles the rejection from a peer that has shed its state, and needs a stream that includes the given
+// committed entry. A new leader may not know yet that the entry is committed, and may be unable to commit anything
+// without this peer.
 func (m *Machine) onShed(p *peer, committed Index) {
 	m.learnCommit(committed)
 	if p.state != restoring || p.file != nil && p.file.Index < committed {

@@ -11,7 +11,7 @@ package raft
 const (
 	lateFor    = 100 * Millisecond  // how long the leader avoids relying on a late voter
 	waitedFor  = 1000 * Millisecond // how long a follower is not a spare after its clients waited for the leader
-	askedFor   = 100 * Millisecond  // how much of waitedFor each read index request earns
+	askedFor   = 100 * Millisecond  // each read index or lease request extends that time by this much, up to waitedFor
 	quietLags  = 5                  // after this many Lags without an entry, a spare gets the next one immediately
 	batchLags  = 4                  // a small batch waits at most this many Lags
 	spareBytes = 256 << 10          // there are no spares while the leader has more than this in memory
@@ -23,13 +23,13 @@ type lagging struct {
 	fed    Time  // when it was last sent entries
 	told   Time  // when it was last sent a message just to announce the commit index
 	asked  Time  // when it last acknowledged entries, or was sent some while none were in flight
-	round  Round // the last round that was sent to it
+	round  Round // the last heartbeat round that was sent to it
 	late   Time  // it counts as late until this time
 	waited Time  // its clients count as waiting for this leader until this time
 }
 
-// chooseSpares sets lagging.spare for all peers. It prefers the voters with the lowest node ids for immediate delivery,
-// so that the groups on two nodes rely on each other, and their entries and responses share packets.
+// chooseSpares sets lagging.spare for all peers. It prefers the voters with the lowest node ids for immediate delivery.
+// Different groups then tend to use the same pair of nodes, so their entries and responses share packets.
 func (m *Machine) chooseSpares() {
 	if m.cfg.Lag == 0 {
 		return

@@ -71,8 +71,8 @@ func (m *Machine) advertised() Index {
 	return m.log.base.Index
 }
 
-// relax releases the memory of an idle group's entries. A volatile replica cannot reload them, so it waits for discard.
-// A replica that applies in batches keeps its next batch.
+// relax releases the memory of an idle group's entries. A volatile replica cannot reload them, so it waits until
+// discard has removed them all. A replica that applies in batches (see Options.Lag) keeps them until they are applied.
 func (m *Machine) relax() {
 	if m.log.first > m.log.last || !m.cfg.Volatile && (m.cfg.Lag == 0 || m.applied == m.log.last) {
 		m.log.relax()
@@ -134,7 +134,8 @@ func (m *Machine) watchPeer(p *peer) {
 	switch silent := m.silent(p); {
 	case !m.cfg.Volatile:
 	case p.state == restoring && (silent || m.streamIsFutile(p)):
-		// Before the next stream, let writes run unthrottled for as long as this one took.
+		// If the stream outlasted the backlog, wait for as long as it took before trying again, so that writes can run
+		// unthrottled in between.
 		if p.file != nil && p.file.Index < m.log.base.Index {
 			p.streamAt = m.now + min(m.now-p.streamAt, maxStreamDelay)
 		}
