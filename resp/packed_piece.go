@@ -2,7 +2,7 @@ package resp
 
 import "slices"
 
-// A vital reply (see Reply.Vital) must not be replaced by an error, even if it outgrows the machine's memory, and its
+// A vital reply (see Reply.Vital) is not limited by Shared.Room, so it could outgrow the machine's memory, and its
 // elements may be too short to compress individually. Such a reply therefore compresses whole buffers (pieces) as they
 // fill up. Unlike a packed value, a packed piece may have a Mark pointing inside it. The Mark's offset refers to the
 // uncompressed bytes.

@@ -25,9 +25,9 @@ const (
 	crowdedFrom = 16 << 20
 )
 
-// Shared deduplicates the values in long replies. As a result, the values buffered for clients that do not read take no
-// more memory than the same values do in the cache, regardless of how many clients there are or which commands they
-// send. It is safe for concurrent use.
+// Shared deduplicates the values in long replies. As a result, a value that is buffered for clients that do not read is
+// normally held only once, regardless of how many clients there are or which commands they send. It is safe for
+// concurrent use.
 type Shared struct {
 	// WhenGarbage arranges for f to be called once object becomes unreachable, like runtime.AddCleanup. It must be set.
 	WhenGarbage func(object *byte, f func()) (stop func())
@@ -73,7 +73,8 @@ func (s *Shared) Bytes() int64 { return s.bytes.Load() }
 // PackedBytes returns the part of Bytes that is compressed by a Codec.
 func (s *Shared) PackedBytes() int64 { return s.packed.Load() }
 
-// Fits reports whether a reply of the given size fits in Room alongside the shared values. s may be nil.
+// Fits reports whether a reply of the given size fits in Room alongside the shared values. Room counts as at least
+// crowdedFrom. s may be nil.
 func (s *Shared) Fits(bytes int64) bool {
 	if s == nil || s.Room == nil {
 		return true
@@ -210,8 +211,8 @@ func (r *Reply) Owned(parts ...[]byte) {
 	})
 }
 
-// share appends b as a shared value. See Shared.acquire for owned. It appends nothing and returns false if the reply
-// must store b itself.
+// share appends b as a shared value. See Shared.acquire for the argument owned. It appends nothing and returns false if
+// the reply must store b itself.
 func (r *Reply) share(b, owned []byte) bool {
 	if !r.canShare() {
 		return false
@@ -260,7 +261,7 @@ func (r *Reply) referShared(v *sharedValue) {
 	runtime.KeepAlive(c)
 }
 
-// unshare releases the shared values in first and last, which must be a prefix and a suffix of the reply's parts.
+// unshare releases the shared values in two lists of parts, which must be a prefix and a suffix of the reply's parts.
 func (r *Reply) unshare(first, last []part) {
 	if r.Shared() > 0 {
 		r.claim.keep(countShared(first), len(r.claim.values)-countShared(last))

@@ -4,7 +4,8 @@ package resp
 const ShelvedBytes = smallBytes
 
 const (
-	// optionArgs is the number of arguments after a value that Expected assumes are short options, as in SET.
+	// optionArgs is how many remaining arguments Expected may ignore, because they are probably short options, as in
+	// SET.
 	optionArgs = 6
 
 	// maxGuessedBytes caps the part of Expected's result that is extrapolated instead of read from a length header.
@@ -25,8 +26,8 @@ func (p *Parser) Expected() int {
 	return known
 }
 
-// Shelve is like Release, but for a caller that will not read for a while. It frees the buffers even if the input ends
-// with the start of a large argument.
+// Shelve is like Release, but for a caller that will not read for a while. With up to ShelvedBytes of input, it frees
+// the buffers even if that input ends with the start of a large argument.
 func (p *Parser) Shelve() {
 	if p.state == inOwned && p.own == nil && p.in.block != nil && p.Buffered() <= ShelvedBytes {
 		p.state = inBulk // the bytes are still in the block, and Release makes the parser read the header again
