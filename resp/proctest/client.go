@@ -73,7 +73,7 @@ func (c *Client) Send(commands ...[]string) error {
 	for _, args := range commands {
 		pipeline = resp.AppendCommandString(pipeline, args...)
 	}
-	_ = c.SetWriteDeadline(c.deadline()) // Write reports a closed connection
+	_ = c.SetWriteDeadline(c.deadline()) // if this fails, so does Write
 	_, err := c.Write(pipeline)
 	return err
 }
@@ -94,7 +94,7 @@ func (c *Client) Receive() (resp.Value, error) {
 // Read reads from the connection on behalf of In. It resets the deadline on every call, because a whole exchange may
 // take longer than the timeout.
 func (c *Client) Read(b []byte) (int, error) {
-	_ = c.SetReadDeadline(c.deadline()) // Read reports a closed connection
+	_ = c.SetReadDeadline(c.deadline()) // if this fails, so does Read
 	return c.Conn.Read(b)
 }
 

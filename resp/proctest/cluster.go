@@ -12,7 +12,7 @@ const maxRedirects = 8
 // ClusterClient is a client that follows MOVED redirects. If a connection fails, the next command reconnects. It never
 // retries a command that may have taken effect.
 type ClusterClient struct {
-	Home    string // address to which every command is sent first
+	Home    string // address that Do tries first
 	clients map[string]*Client
 }
 

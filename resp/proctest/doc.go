@@ -1,4 +1,4 @@
-// Package proctest is the harness for all tests that run servers as processes: Duva, Redis or any other.
+// Package proctest is the harness for tests that run servers as processes: Duva, Redis or any other.
 //
 //	port := porttest.Free(t, 1)[0]
 //	cmd := exec.Command(porttest.Program(t), "--port", strconv.Itoa(port), "--dir", t.TempDir())
@@ -13,8 +13,8 @@
 // # Retries
 //
 // A machine that stalls can make a test time out before it has tested anything. This is the only case in which CI
-// retries a test. CI sets TEST_RETRY_FILE to a file name. If AwaitSetUp times out, it adds the test to this file and
-// skips it. CI then runs the test again without the variable, so a second timeout fails.
+// retries such a test. CI sets TEST_RETRY_FILE to a file name. If AwaitSetUp times out, it adds the test to this file
+// and skips it. CI then runs the test again without the variable, so a second timeout fails.
 //
 // # Design
 //
