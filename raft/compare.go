@@ -113,7 +113,7 @@ func (m *Machine) onCompare(msg *Message) {
 	// A replica that has yet to apply the entry sends no reply. It then times out and abstains, instead of keeping the
 	// leader waiting indefinitely.
 	if c.own.stage != digesting || m.applied >= c.index {
-		m.testify()
+		m.reportDigest()
 	}
 }
 
@@ -127,12 +127,12 @@ func (m *Machine) onDigested(ref *SnapRef) {
 	if ref.Index == c.index {
 		c.own = testimony{stage: digested, digest: ref.State}
 	}
-	m.testify()
+	m.reportDigest()
 	m.concludeComparison()
 }
 
 // testify reports a follower's progress to the leader.
-func (m *Machine) testify() {
+func (m *Machine) reportDigest() {
 	c := &m.comparison
 	msg := Message{Kind: MsgDigest, Round: c.number, Unsure: c.own.stage == digesting}
 	if c.own.stage == digested {

@@ -37,7 +37,7 @@ func chunkOfTerm5(history ...Run) Message {
 func TestAHistoryShowsWhetherItHasTheCommittedEntries(t *testing.T) { // cluster:I21
 	for name, tt := range map[string]struct {
 		msg  Message
-		want kinship
+		want historyMatch
 	}{
 		"the leader of the last entry": {Message{Kind: MsgGone, Term: 2}, compatible},
 		"no history":                   {Message{Kind: MsgGone, Term: 5}, undecided},

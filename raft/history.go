@@ -86,16 +86,16 @@ func (m *Machine) contradicts(i Index, term Term) (ours Term, differs bool) {
 }
 
 // kinship is the result of comparing this replica's committed entries with another replica's.
-type kinship uint8
+type historyMatch uint8
 
 const (
-	undecided    kinship = iota // a later message from the other replica may tell more
-	compatible                  // the other replica has them all, or nothing can prove otherwise
-	contradicted                // the other replica has committed a different entry at some index
+	undecided    historyMatch = iota // a later message from the other replica may tell more
+	compatible                       // the other replica has them all, or nothing can prove otherwise
+	contradicted                     // the other replica has committed a different entry at some index
 )
 
 // compareHistory determines whether a message's sender has this replica's committed entries up to index own.
-func (m *Machine) compareHistory(msg *Message, own Index) kinship {
+func (m *Machine) compareHistory(msg *Message, own Index) historyMatch {
 	if own == 0 || m.confirmsByTerm(msg) {
 		return compatible
 	}

@@ -11,9 +11,9 @@ const (
 
 	minLeaseRest = 1000 * Millisecond
 	maxLeaseRest = 64 * minLeaseRest
-	// restHalvesIn is the half-life of the backoff. It ensures that a rare pause, such as a GC, only costs
+	// restHalfLife is the half-life of the backoff. It ensures that a rare pause, such as a GC, only costs
 	// minLeaseRest.
-	restHalvesIn = 5000 * Millisecond
+	restHalfLife = 5000 * Millisecond
 
 	// A latency sample that comes at least rareSample after the previous one has more weight in the mean. If there is
 	// no sample for oldSample, a peer's mean is discarded.
@@ -97,7 +97,7 @@ func (m *Machine) overdue(p *peer) bool {
 }
 
 func (g *promptness) restFromLeases(now Time) {
-	g.rest >>= (now - g.restUntil) / restHalvesIn
+	g.rest >>= (now - g.restUntil) / restHalfLife
 	g.rest = min(max(4*g.rest, minLeaseRest), maxLeaseRest)
 	g.restUntil = now + g.rest
 }

@@ -15,9 +15,9 @@ const (
 	// failed attempt.
 	rebuildAfter = 1000 * Millisecond
 
-	// neededFor replaces rebuildAfter while the other replicas don't form a quorum, because commits then have to wait
-	// for the snapshot.
-	neededFor = 20_000 * Millisecond
+	// rebuildAfterIfNeeded replaces rebuildAfter while the other replicas don't form a quorum, because commits then
+	// have to wait for the snapshot.
+	rebuildAfterIfNeeded = 20_000 * Millisecond
 
 	// pardonAfter is how long a volatile leader stays odd if no other replica can take over. It then has the only
 	// complete state, and there is no disk from which another could return.
@@ -105,7 +105,7 @@ func (m *Machine) advanceRebuilds() {
 func (m *Machine) beginRebuild(p *peer) {
 	wait, hold := rebuildAfter, m.cfg.ElectionMax
 	if m.needs(p) {
-		wait, hold = neededFor, 0
+		wait, hold = rebuildAfterIfNeeded, 0
 	}
 	if m.now < p.rebuild.asked+wait || m.transfer.active || !m.answers(p) {
 		return

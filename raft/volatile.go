@@ -11,8 +11,8 @@ const (
 	// stream's number.
 	Streamed = math.MaxUint32
 
-	silentFor  = 3000 * Millisecond   // a peer that has not answered for this long is silent
-	stagnantIn = 10_000 * Millisecond // a stream is aborted if no chunk is acknowledged for this long
+	silentFor          = 3000 * Millisecond   // a peer that has not answered for this long is silent
+	streamStallTimeout = 10_000 * Millisecond // a stream is aborted if no chunk is acknowledged for this long
 
 	maxStreamDelay = 30_000 * Millisecond // maximum delay before retrying a stream that outlasted the backlog
 )
@@ -28,7 +28,7 @@ func (m *Machine) discard() {
 	if l.first > done {
 		return
 	}
-	ofAll, ofAnswering := m.needless()
+	ofAll, ofAnswering := m.discardable()
 	m.trim(min(done, ofAll), 0)
 	m.trim(min(done, ofAnswering), m.cfg.CacheBytes)
 	m.trim(done, m.cfg.BacklogBytes)
@@ -38,9 +38,9 @@ func (m *Machine) discard() {
 	}
 }
 
-// needless returns the index up to which no peer needs the entries, and the same index when silent peers are ignored. A
-// follower keeps the same entries as its leader, because it may become the next leader.
-func (m *Machine) needless() (ofAll, ofAnswering Index) {
+// discardable returns the index up to which no peer needs the entries, and the same index when silent peers are
+// ignored. A follower keeps the same entries as its leader, because it may become the next leader.
+func (m *Machine) discardable() (ofAll, ofAnswering Index) {
 	if m.role != Leader {
 		return m.discarded, m.discarded
 	}
@@ -148,7 +148,7 @@ func (m *Machine) watchPeer(p *peer) {
 // streamIsFutile reports whether a peer is not accepting its stream, or could not continue after it because the
 // following entries have been discarded.
 func (m *Machine) streamIsFutile(p *peer) bool {
-	return p.file != nil && (m.now > p.fed+stagnantIn || p.file.Index < m.log.base.Index)
+	return p.file != nil && (m.now > p.fed+streamStallTimeout || p.file.Index < m.log.base.Index)
 }
 
 // supersedes reports whether r is a later stream than o from the same leader.

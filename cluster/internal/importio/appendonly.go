@@ -42,7 +42,7 @@ type AppendOnly struct {
 func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []string, err error) {
 	a = &AppendOnly{cfg: cfg}
 	err = a.list()
-	dump, missing := os.Stat(a.path(cfg.DBFilename))
+	dump, dumpErr := os.Stat(a.path(cfg.DBFilename))
 	own, _ := inspectDump(a.path(cfg.DBFilename))
 	own = own || logged
 	before := readTaken(cfg.Dir).appendOnly
@@ -63,7 +63,7 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 	case known:
 		warning = fmt.Sprintf("the server does not load %s again, because it has taken over these keys before; to return to them, stop it and "+
 			"move %s, %s and %s away", a.name, takenFile, cfg.DBFilename, datadir.LogFiles())
-	case !cfg.AppendOnly && missing == nil && !a.changed.After(dump.ModTime()):
+	case !cfg.AppendOnly && dumpErr == nil && !a.changed.After(dump.ModTime()):
 		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
 	case err != nil:
 		return nil, nil, a.wrapError(a.name, err)

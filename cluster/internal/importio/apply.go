@@ -18,14 +18,14 @@ import (
 func (m *importing) load(dump *io.SectionReader) error {
 	m.enter(importChecks)
 	indexes, err := m.check(dump)
-	if err != nil && m.changes { // on a retry, keys have already changed
+	if err != nil && m.wroteKeys { // on a retry, keys have already changed
 		return err
 	}
 	if err != nil {
 		return fmt.Errorf("no key has changed: %w", err)
 	}
 	m.enter(importLoads)
-	m.changes = true
+	m.wroteKeys = true
 	for _, create := range indexes {
 		if err := cmp.Or(m.dropIndex(create[1]), m.put(0, create)); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 func (m *importing) checkAbsent(db int, key []byte) error {
 	args := [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
 	lane := m.laneFor(args[1:]) // laneFor expects the key as the second word
-	return lane.put(laneJob{db: db, offset: m.first, checks: true}, args)
+	return lane.put(laneJob{db: db, offset: m.dumpOffset, checks: true}, args)
 }
 
 // create passes a dump's commands to put. If early is not nil, it receives the keys of binary JSON documents.
@@ -126,7 +126,7 @@ func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) err
 
 // put queues one of a dump's commands on its lane, a pipelined connection to the shard's leader.
 func (m *importing) put(db int, args [][]byte) error {
-	return m.laneFor(args).put(laneJob{db: db, offset: m.first}, args)
+	return m.laneFor(args).put(laneJob{db: db, offset: m.dumpOffset}, args)
 }
 
 // nearBytes is the replication lag, in bytes, at or below which an import first counts as caught up with its source.

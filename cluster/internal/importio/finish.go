@@ -235,7 +235,7 @@ func (f *finishing) copyAside(until time.Time) error {
 func (f *finishing) end() error {
 	m := f.m
 	if f.force || m.target.SkipUnknown || m.target.Origins.OwnsAny() {
-		if here, unknown := m.askTargetStats(); unknown == nil {
+		if here, statsErr := m.askTargetStats(); statsErr == nil {
 			f.done.keys = min(f.done.keys, here.keys.All)
 		}
 	}

@@ -67,49 +67,49 @@ type Server struct {
 type importing struct {
 	knowsBloom bool // see adoptBloomDefaults; used only by apply
 
-	srv     *Server
-	source  importer.Source
-	server  *outbound.RedisServer
-	target  importer.Target
-	rights  node.Rights // permissions of the user who started the import
-	skips   *skipping   // nil unless this is a restore with Skip
-	running context.Context
-	cancel  context.CancelFunc
-	lanes   []*lane
-	stripes int // number of lanes in use per shard
-	stream  *Spool
-	first   int64         // the dump's replication offset; constant once the lanes have a command
-	moved   chan struct{} // signaled when m.handled grows or a lane receives replies; see await
-	asked   chan struct{} // signaled when the source requests an acknowledgement
+	srv        *Server
+	source     importer.Source
+	server     *outbound.RedisServer
+	target     importer.Target
+	rights     node.Rights // permissions of the user who started the import
+	skips      *skipping   // nil unless this is a restore with Skip
+	running    context.Context
+	cancel     context.CancelFunc
+	lanes      []*lane
+	stripes    int // number of lanes in use per shard
+	stream     *Spool
+	dumpOffset int64         // the dump's replication offset; constant once the lanes have a command
+	moved      chan struct{} // signaled when m.handled grows or a lane receives replies; see await
+	asked      chan struct{} // signaled when the source requests an acknowledgement
 
 	sourceMemory int64 // the source's used_memory when the import began
 	valkey9      bool  // the source is Valkey 9 or later
 
-	read     atomic.Int64          // position of the current pass over the dump
-	only     map[importer.Key]bool // keys to write in a retry pass of a restore; nil means all
-	recopies atomic.Bool           // the recopier has more batches to copy
+	read      atomic.Int64          // position of the current pass over the dump
+	retryKeys map[importer.Key]bool // keys to write in a retry pass of a restore; nil means all
+	recopies  atomic.Bool           // the recopier has more batches to copy
 
 	copyRequest atomic.Pointer[copyRequest] // a request that the recopier has not picked up yet
 	canSave     bool                        // see trySave; used only by FINISH
 
-	mu       sync.Mutex
-	state    importState
-	err      error // why the import failed or the connection is down
-	plan     *importer.Plan
-	link     *sourceConn // connection for acknowledgements; nil while disconnected
-	id       string      // the source's replication ID
-	received int64       // offset up to which the stream has been received
-	handled  int64       // offset up to which commands have been passed to the lanes
-	size     int64       // size of the dump in bytes
-	got      int64       // bytes of the dump received so far
-	keys     int64       // number of keys in the dump
-	skipped  int64       // number of keys in the dump that origins own
-	obstacle error       // why the dump must not be loaded
-	early    int64       // copied keys may already reflect the stream up to this offset; used only by run
-	changes  bool        // load has started writing keys; used only by its goroutine
-	before   targetStats // statistics from before the import
-	flushes  int64       // number of FLUSHALL and FLUSHDB commands passed to the lanes
-	result   finished    // the result of FINISH
+	mu        sync.Mutex
+	state     importState
+	err       error // why the import failed or the connection is down
+	plan      *importer.Plan
+	link      *sourceConn // connection for acknowledgements; nil while disconnected
+	id        string      // the source's replication ID
+	received  int64       // offset up to which the stream has been received
+	handled   int64       // offset up to which commands have been passed to the lanes
+	size      int64       // size of the dump in bytes
+	got       int64       // bytes of the dump received so far
+	keys      int64       // number of keys in the dump
+	skipped   int64       // number of keys in the dump that origins own
+	obstacle  error       // why the dump must not be loaded
+	early     int64       // copied keys may already reflect the stream up to this offset; used only by run
+	wroteKeys bool        // load has started writing keys; used only by its goroutine
+	before    targetStats // statistics from before the import
+	flushes   int64       // number of FLUSHALL and FLUSHDB commands passed to the lanes
+	result    finished    // the result of FINISH
 
 	sizeEstimated bool // size is an estimate, because a diskless dump is still arriving; mu guards it too
 }
@@ -265,13 +265,13 @@ func (m *importing) begin() (*sourceConn, error) {
 	}
 	context.AfterFunc(m.running, m.stream.Close)
 	// If a server does not answer now, all of its evictions will later be attributed to this import.
-	before, unknown := m.askTargetStats()
+	before, statsErr := m.askTargetStats()
 	facts := importer.Facts(string(info.Text))
 	m.noteSource(facts)
 	switch {
 	case facts["duva_version"] == "":
-	case unknown != nil:
-		return nil, fmt.Errorf("it is not known whether the source is a node of this cluster: %w", unknown)
+	case statsErr != nil:
+		return nil, fmt.Errorf("it is not known whether the source is a node of this cluster: %w", statsErr)
 	case identityOf(facts) == before.identity:
 		return nil, errors.New("the source is this server, or another node of its cluster")
 	}

@@ -50,7 +50,7 @@ func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
 // checkIndexes returns an error if one of the FT.CREATE commands needs a name that is in use here and must not be
 // replaced. For a restore with Skip, it only records the names that are in use.
 func (m *importing) checkIndexes(creates [][][]byte) error {
-	if len(creates) == 0 || m.changes { // a retry would find the names that the first attempt created
+	if len(creates) == 0 || m.wroteKeys { // a retry would find the names that the first attempt created
 		return nil
 	}
 	live, err := m.askNames(creates)

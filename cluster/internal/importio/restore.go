@@ -58,7 +58,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	switch {
 	case how == Replace && errors.Is(err, errDefinitions):
 		return done, fmt.Errorf("%w. Indexes that were being replaced may be lost", err)
-	case !m.changes || errors.Is(err, errRestored):
+	case !m.wroteKeys || errors.Is(err, errRestored):
 		return done, err
 	case how == Replace:
 		return done, fmt.Errorf("%w. Only a part of the keys is restored, and %s: remove the cause, and restore again",

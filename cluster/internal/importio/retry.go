@@ -28,11 +28,11 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 			return errors.New("the restore was interrupted")
 		case err != nil:
 			return err
-		case len(failed) == 0 && (m.only == nil || whole || !m.lacksKeys(dump)):
+		case len(failed) == 0 && (m.retryKeys == nil || whole || !m.lacksKeys(dump)):
 			return nil
 		case len(failed) == 0:
 			m.srv.Log.Warn("restarting the restore, because a node failure lost some of its keys")
-			m.only, fewest, whole = nil, 0, true
+			m.retryKeys, fewest, whole = nil, 0, true
 			continue
 		case fewest == 0 || len(failed) <= fewest/2:
 			fewest, tries = len(failed), restoreTries-1
@@ -44,7 +44,7 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 		}
 		// The failed keys may be partially written, so the retry replaces them. With Skip, each key is created
 		// atomically.
-		m.only, m.source.Replace = failed, m.skips == nil
+		m.retryKeys, m.source.Replace = failed, m.skips == nil
 		m.srv.Log.Warn("retrying keys that failed to restore", "keys", len(failed), "error", last)
 	}
 }
@@ -71,5 +71,5 @@ func (m *importing) lacksKeys(dump *io.SectionReader) bool {
 
 // written reports whether an earlier pass has already written the key of a dump's command.
 func (m *importing) written(db int, args [][]byte) bool {
-	return m.only != nil && !isDefinition(args) && !m.only[importer.Key{DB: db, Name: string(args[1])}]
+	return m.retryKeys != nil && !isDefinition(args) && !m.retryKeys[importer.Key{DB: db, Name: string(args[1])}]
 }

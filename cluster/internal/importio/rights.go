@@ -23,7 +23,7 @@ func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 	ofLibraries, ofIndexes := m.checkPermission("FUNCTION LOAD"), m.checkPermission("FT.CREATE")
 	// Replacing an index drops it first. A retry needs no such permission, because it replaces only what the first
 	// attempt created.
-	if m.source.Replace && !m.changes {
+	if m.source.Replace && !m.wroteKeys {
 		ofIndexes = cmp.Or(ofIndexes, m.checkPermission("FT.DROPINDEX"))
 	}
 	if ofIndexes == nil && ofLibraries == nil || ofIndexes != nil && indexed {

@@ -53,7 +53,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 		}
 	}
 	// Skip the rest on a retry, which writes only some of the keys.
-	if len(scarce) == 0 || m.changes {
+	if len(scarce) == 0 || m.wroteKeys {
 		return nil
 	}
 	if err := m.countExisting(dump, demands); err != nil {
@@ -101,7 +101,7 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 			}
 		}
 		args := usageCommand(e.Key)
-		ended = cmp.Or(ended, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.first, result: count}, args))
+		ended = cmp.Or(ended, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.dumpOffset, result: count}, args))
 	})
 	return cmp.Or(err, ended, m.waitIdle())
 }

@@ -130,7 +130,7 @@ func (m *importing) beginDump(c *sourceConn) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.id, m.first, m.received, m.handled = a.ID, a.Offset, a.Offset, a.Offset
+	m.id, m.dumpOffset, m.received, m.handled = a.ID, a.Offset, a.Offset, a.Offset
 	m.size, m.got, m.sizeEstimated = 0, 0, false
 	return nil
 }

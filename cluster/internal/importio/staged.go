@@ -212,7 +212,7 @@ func (k *stagedKey) put(args [][]byte) error {
 	if _, err := k.result(); err != nil {
 		return err
 	}
-	return k.lane.put(laneJob{db: k.Item.DB, offset: k.m.first, wide: true, result: k.note}, args)
+	return k.lane.put(laneJob{db: k.Item.DB, offset: k.m.dumpOffset, wide: true, result: k.note}, args)
 }
 
 func (k *stagedKey) note(number int64, errText string) {
