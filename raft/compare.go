@@ -131,7 +131,7 @@ func (m *Machine) onDigested(ref *SnapRef) {
 	m.concludeComparison()
 }
 
-// testify reports a follower's progress to the leader.
+// reportDigest reports a follower's progress to the leader.
 func (m *Machine) reportDigest() {
 	c := &m.comparison
 	msg := Message{Kind: MsgDigest, Round: c.number, Unsure: c.own.stage == digesting}

@@ -85,7 +85,7 @@ func (m *Machine) contradicts(i Index, term Term) (ours Term, differs bool) {
 	return high, term < low || term > high
 }
 
-// kinship is the result of comparing this replica's committed entries with another replica's.
+// historyMatch is the result of comparing this replica's committed entries with another replica's.
 type historyMatch uint8
 
 const (
