@@ -111,11 +111,11 @@ func TestTheCommandKeepsThePersistenceThatConfigShows(t *testing.T) {
 }
 
 func TestOnlyChangedSettingsAreKeptOrNamed(t *testing.T) {
-	for _, program := range []string{redistest.Redis(t), redistest.Valkey(t)} {
+	for program, format := range map[string]string{redistest.Redis(t): "", redistest.Valkey(t): "--dump-format valkey "} {
 		port, c := startRedis(t, program, "--port")
 		do(t, c, "CONFIG SET notify-keyspace-events Ex list-max-listpack-size 7")
 		text := strings.Join(strings.Fields(report(t, "redis://"+porttest.Address(port), patient)), " ")
-		assert.Regexp(t, `duva --save "" --notify-keyspace-events xE$`, text)
+		assert.Regexp(t, `duva --save "" `+format+`--notify-keyspace-events xE$`, text)
 		// The server of a test has a socket and allows DEBUG, and the limit of open files may lower its maxclients.
 		assert.Regexp(t, `settings from your server: (enable-debug-command \w+, )?list-max-listpack-size 7, `+
 			`(maxclients \d+, )?unixsocket \S+ `, text)
