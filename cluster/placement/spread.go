@@ -22,7 +22,7 @@ type spreader struct {
 	next   []nodes   // per node, the cached result of reach; valid if the node is in known
 	known  nodes
 
-	before, queue []int // scratch space for search
+	parent, queue []int // scratch space for search
 }
 
 // offer lists the nodes that could take over one node's load for a shard, provided that they have room.
@@ -38,9 +38,9 @@ func (p *plan) spread(load []int, f flow) {
 		return
 	}
 	s := spreader{plan: p, flow: f, units: load}
-	s.offers, s.next, s.before = make([][]offer, p.count), make([]nodes, p.count), make([]int, p.count)
+	s.offers, s.next, s.parent = make([][]offer, p.count), make([]nodes, p.count), make([]int, p.count)
 	for shard := range p.shards {
-		s.list(shard)
+		s.updateOffers(shard)
 	}
 	for path := s.path(); path != nil; path = s.path() {
 		for i := len(path) - 1; i > 0; i-- { // start with the last hop, which cannot invalidate the earlier ones
@@ -53,8 +53,8 @@ func (s *spreader) find(node, shard int) (int, bool) {
 	return slices.BinarySearchFunc(s.offers[node], shard, func(o offer, shard int) int { return o.shard - shard })
 }
 
-// list updates the offers of all nodes that hold shard.
-func (s *spreader) list(shard int) {
+// updateOffers updates the offers of all nodes that hold shard.
+func (s *spreader) updateOffers(shard int) {
 	for _, w := range s.shards[shard] {
 		s.offer(w.node, offer{shard, s.ways(shard, w)})
 	}
@@ -89,7 +89,7 @@ func (s *spreader) hop(giver, taker int) {
 	wasTight := s.room.tight.has(giver)
 	s.move(best, giver, taker)
 	s.offer(giver, offer{shard: best})
-	s.list(best)
+	s.updateOffers(best)
 	if wasTight || s.room.tight.has(taker) { // the set of shards that fit on these nodes may have changed
 		s.known = nodes{}
 	}
@@ -133,7 +133,7 @@ func (s *spreader) path() []int {
 		}
 		path := []int{best}
 		for path[0] != source {
-			path = slices.Insert(path, 0, s.before[path[0]])
+			path = slices.Insert(path, 0, s.parent[path[0]])
 		}
 		return path
 	}
@@ -147,7 +147,7 @@ func (s *spreader) search(source, minLoad int, seen *nodes) (best int) {
 	for i := 0; i < len(s.queue) && s.units[best] > minLoad; i++ {
 		found := s.reach(s.queue[i]).except(*seen)
 		for node := range found.all {
-			s.before[node], s.queue = s.queue[i], append(s.queue, node)
+			s.parent[node], s.queue = s.queue[i], append(s.queue, node)
 			if s.units[node] < s.units[best] {
 				best = node
 			}

@@ -70,9 +70,9 @@ func (g *group) refuse(id uint64, why raft.Reason) {
 	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
 }
 
-// shortCommands is the total size up to which a message's commands may use part of the disk's reserve, whatever their
-// effect. It is enough for a DEL.
-const shortCommands = 256
+// shortCommandBytes is the total size up to which a message's commands may use part of the disk's reserve, whatever
+// their effect. It is enough for a DEL.
+const shortCommandBytes = 256
 
 // Judge is a StateMachine that knows the effects of its commands. The driver only calls Effect if disk space is low.
 type Judge interface {
@@ -100,7 +100,7 @@ func (g *group) receive(in *raft.Input) {
 	if !fits {
 		return
 	}
-	room := max(d.room.entries, min(d.room.follow, shortCommands))
+	room := max(d.room.entries, min(d.room.follow, shortCommandBytes))
 	// Report no room, because even a short entry cannot be appended before the dropped one.
 	if g.dropped && g.view.Role != raft.Leader {
 		room = 0
@@ -126,7 +126,7 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 	fits := func(room int64) bool { return d.unwritten+bytes <= room }
 	// No-ops and configurations always pass, because a group with full disks must still elect leaders and replace
 	// members.
-	if bytes == 0 || fits(d.room.entries) || bytes <= shortCommands && fits(d.room.follow) {
+	if bytes == 0 || fits(d.room.entries) || bytes <= shortCommandBytes && fits(d.room.follow) {
 		return true
 	}
 	g := d.host.find(m.Fence.Group)
@@ -142,7 +142,7 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 	judge, ok := g.state.(Judge)
 	// A state that is not a Judge cannot be emptied, so saving the reserve for that would block its commits forever.
 	if !ok {
-		return bytes <= shortCommands
+		return bytes <= shortCommandBytes
 	}
 	return slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.Command && judge.Effect(e.Data) == Empties })
 }

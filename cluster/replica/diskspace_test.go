@@ -24,7 +24,7 @@ func (flushable) Effect(data []byte) Effect {
 
 func TestAFollowerKeepsItsLastBlocksForAnEntryThatEmptiesTheState(t *testing.T) { // raft:D9
 	d := newBenchWith(t, 1, 3, func(opt *benchOptions) { opt.Ports.State = func(raft.Group) StateMachine { return flushable{} } }).host.driver
-	long := strings.Repeat("x", 2*shortCommands)
+	long := strings.Repeat("x", 2*shortCommandBytes)
 	for i, tt := range []struct {
 		room     allowance
 		commands []string

@@ -146,15 +146,15 @@ func (d *driver) hearRoll(f rollFrame) {
 	kind, number := f.body[0], binary.LittleEndian.Uint64(f.body[5:])
 	switch kind {
 	case rollQuestion:
-		d.beginRollFrame(d.judgeClaims(f.body[rollHead:]), number)
+		d.beginRollFrame(d.checkClaims(f.body[rollHead:]), number)
 		d.sendRollFrame(f.from)
 	case rollYes, rollNo:
 		d.roll.answered(f.from, number, kind)
 	}
 }
 
-// judgeClaims returns rollYes if this node confirms all of the encoded claims, and otherwise rollNo.
-func (d *driver) judgeClaims(claims []byte) byte {
+// checkClaims returns rollYes if this node confirms all of the encoded claims, and otherwise rollNo.
+func (d *driver) checkClaims(claims []byte) byte {
 	for len(claims) > 0 {
 		claim, rest, ok := cutClaim(claims)
 		g := d.host.find(claim.Group)

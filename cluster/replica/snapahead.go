@@ -16,9 +16,9 @@ import (
 // minSaving is the time that a snapshot must save to be worth taking.
 const minSaving = 50 * time.Millisecond
 
-// fillWeight is the cost of bringing a new replica up to date with entries, relative to replaying them locally. It is
-// higher because the entries must also be sent, and written to the new replica's log.
-const fillWeight = 3
+// newReplicaWeight is the cost of bringing a new replica up to date with entries, relative to replaying them locally.
+// It is higher because the entries must also be sent, and written to the new replica's log.
+const newReplicaWeight = 3
 
 // savesTime reports whether a snapshot would probably be faster than replaying the entries since the last one. The
 // replay time is multiplied by weight.
@@ -92,7 +92,7 @@ func (g *group) stepCall(in *raft.Input) {
 	g.step(in)
 	added := in.Kind == raft.InChange && in.Change.Kind == raft.AddLearner && g.view.Version != version
 	// Without an earlier snapshot, the new replica receives the whole log anyway.
-	if !added || g.view.Floor == 0 || !g.savesTime(fillWeight) {
+	if !added || g.view.Floor == 0 || !g.savesTime(newReplicaWeight) {
 		return
 	}
 	beginsNow := len(d.cuts.waiting) == 0 && d.cuts.hasRoom(g.replayCost.bytes) && !g.m.Fills()

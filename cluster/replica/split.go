@@ -44,8 +44,8 @@ const (
 	// Otherwise the parent's entries would prevent the log from deleting any segment.
 	retireAfter = 10_000 * raft.Millisecond
 
-	// leaningPause is the retry interval for a child's first snapshot.
-	leaningPause = 1000 * raft.Millisecond
+	// snapshotRetryPause is the retry interval for a child's first snapshot.
+	snapshotRetryPause = 1000 * raft.Millisecond
 )
 
 // splitState holds a group's state for splits.
@@ -202,7 +202,7 @@ func (g *group) advanceSplit() {
 		g.drop()
 	case sealed:
 		// Without their own snapshots, the children would need the parent's files forever.
-		g.urgeSnapshots()
+		g.retrySnapshots()
 	case g.childrenBegun && legacy.Self != 0:
 		// The group split without this replica, so there may be no leader left to send it the seal.
 		g.dropUnsealed(raft.Message{})
@@ -292,12 +292,12 @@ func (g *group) dispensable(seal raft.Index) bool {
 
 func (g *group) drop() { g.step(g.driver.input(raft.InDrop)) }
 
-// urgeSnapshots retries the children's first snapshots after a failure.
-func (g *group) urgeSnapshots() {
+// retrySnapshots retries the children's first snapshots after a failure.
+func (g *group) retrySnapshots() {
 	d := g.driver
 	for _, child := range g.children {
 		if child.view.Leans && !child.awaits && d.stepped >= child.cutAt {
-			child.cutAt = d.stepped + leaningPause
+			child.cutAt = d.stepped + snapshotRetryPause
 			d.input(raft.InSnap).Snap.Kind = raft.SnapWanted
 			child.step(&d.in)
 		}

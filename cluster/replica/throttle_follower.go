@@ -37,9 +37,9 @@ type followerThrottle struct {
 	chunkShare float64
 	followed   raft.Time // when follow was last called
 
-	period   period
-	unslowed float64 // bytes written per second in the last period without throttling
-	tooSlow  bool    // the last period's peer would slow writes by more than maxSlowdown
+	period     period
+	normalRate float64 // bytes written per second in the last period without throttling
+	tooSlow    bool    // the last period's peer would slow writes by more than maxSlowdown
 }
 
 // period holds totals for about one second.
@@ -84,9 +84,9 @@ func seconds(d raft.Time) float64 { return float64(d) / float64(second) }
 func (p *followerThrottle) endPeriod(now raft.Time) {
 	length := seconds(now - p.period.began)
 	if !p.period.waited {
-		p.unslowed = p.period.written / length
+		p.normalRate = p.period.written / length
 	}
-	p.tooSlow = p.period.throttled && p.period.earned/length*maxSlowdown < p.unslowed
+	p.tooSlow = p.period.throttled && p.period.earned/length*maxSlowdown < p.normalRate
 	p.period = period{began: now, throttled: p.peer != 0}
 }
 

@@ -64,7 +64,7 @@ func (x *expectation) appendArgs(args []Arg) []Arg {
 			args = append(args, Arg{c.value, c.source == asBytes})
 		}
 		if x.compares(i) {
-			args = append(args, Arg{Value: c.shown})
+			args = append(args, Arg{Value: c.original})
 		}
 	}
 	return args

@@ -21,7 +21,7 @@ const (
 // inserts reports whether the write creates the row if it is missing. A partial write that only deletes fields or
 // changes the expiration time doesn't.
 func (r *row) inserts() bool {
-	return !r.partial || slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != lacking && c.source != asExpiry })
+	return !r.partial || slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != notSent && c.source != asExpiry })
 }
 
 // deadlineCell returns the cell for the expiration column, or nil.
@@ -52,7 +52,7 @@ func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= n
 func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
-	case r.hash, deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
+	case r.hash, deadline != nil && deadline.source != notSent && deadline.source != asExpiry:
 		differs = "true"
 	case r.spares():
 		differs = "t." + quoteName(r.table.deadline) + " IS NOT NULL"

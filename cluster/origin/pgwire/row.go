@@ -29,17 +29,17 @@ type row struct {
 
 // cell is the effect of a write on one column.
 type cell struct {
-	source  source
-	changes bool   // the value also applies to an existing row
-	value   []byte // the parameter's value; nil for NULL
-	shown   []byte // the value as the client wrote it, for row.same
+	source   source
+	changes  bool   // the value also applies to an existing row
+	value    []byte // the parameter's value; nil for NULL
+	original []byte // the value as the client wrote it, for row.same
 }
 
 // source says how a cell's value is sent to the server.
 type source uint8
 
 const (
-	lacking  source = iota // not sent: an insert uses the default, and an update that changes the column sets NULL
+	notSent  source = iota // an insert uses the default, and an update that changes the column sets NULL
 	asText                 // the server parses it as the column's type
 	asBytes                // for bytea
 	asJSON                 // the server converts it as json_to_record does
@@ -67,7 +67,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 			Name: f.plain, Required: f.required, HasDefault: f.filled, Generated: f.generated,
 			Deadline: f.plain == t.deadline, Guessed: t.guessed,
 		}
-		switch column.Effect(w, c.source != lacking) {
+		switch column.Effect(w, c.source != notSent) {
 		case sqlrows.Untouched:
 			*c = cell{}
 		case sqlrows.Timed:
@@ -77,7 +77,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 		case sqlrows.Assigned:
 			c.changes = true
 		}
-		if f.identity && c.changes && c.source == lacking && i >= len(t.key) {
+		if f.identity && c.changes && c.source == notSent && i >= len(t.key) {
 			return nil, t.unchangeable(f)
 		}
 	}
@@ -108,7 +108,7 @@ func (r *row) readHash(w *origin.Write) error {
 		case r.table.fields[at].output == "byteaout":
 			r.cells[at] = cell{source: asBytes, value: value}
 		default:
-			r.cells[at] = cell{source: asText, value: value, shown: value}
+			r.cells[at] = cell{source: asText, value: value, original: value}
 		}
 	}
 	return nil
@@ -132,7 +132,7 @@ func (r *row) readJSON(value []byte) error {
 
 // memberCell returns the cell for one member of a JSON object. null means SQL NULL, except in a NOT NULL JSON column.
 func memberCell(f *field, member []byte) cell {
-	c := cell{source: asText, value: member, shown: member}
+	c := cell{source: asText, value: member, original: member}
 	switch {
 	case string(member) == "null" && !(f.isJSON() && f.required):
 		c.value = nil
@@ -170,7 +170,7 @@ func (r *row) form() string {
 
 // hasParam reports whether the statement has a parameter for the value of cell i.
 func (r *row) hasParam(i int) bool {
-	return r.cells[i].source != lacking && (i >= len(r.table.key) || r.cells[i].changes)
+	return r.cells[i].source != notSent && (i >= len(r.table.key) || r.cells[i].changes)
 }
 
 // compares reports whether the statement has an extra parameter to compare with cell i's column; see row.same.
@@ -186,7 +186,7 @@ func (r *row) appendArgs(args []Arg) []Arg {
 			args = append(args, Arg{c.value, c.source == asBytes})
 		}
 		if r.compares(i) {
-			args = append(args, Arg{Value: c.shown})
+			args = append(args, Arg{Value: c.original})
 		}
 	}
 	return r.expects.appendArgs(args)
@@ -249,7 +249,7 @@ func (r *row) sql() string {
 			continue
 		}
 		renewal := "DEFAULT"
-		if c.source != lacking {
+		if c.source != notSent {
 			names, values, renewal = append(names, f.name), append(values, value), value
 		}
 		if !f.identity && !f.generated {
