@@ -7,8 +7,8 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Each member announces its spread-keys list as part of its Traits. The cluster's list becomes permanent with the entry
-// that creates a sharded cluster, or with the entry that starts the first split. If all lists are empty, entries and
+// Each member announces its spread-keys list as part of its Traits. The cluster's list is permanent once it is
+// non-empty, or once the cluster has several shards or has begun its first split. If all lists are empty, entries and
 // snapshots omit them entirely.
 
 // maxSpread is the maximum length of a spread-keys list, in bytes.
@@ -23,8 +23,9 @@ func (t *Topology) FixesSpread() bool {
 	return t.SpreadKeys != "" || len(t.Shards) > 1 || t.Shards[0].Splitting
 }
 
-// fixSpread makes list, which comes from the node that proposed the first split, the cluster's permanent spread-keys.
-// It refuses unless all members have announced the same list.
+// fixSpread makes the given list, which comes from the node that proposed the first split, the cluster's permanent
+// spread-keys. It refuses unless all members have announced that list. It does nothing if the cluster's list is already
+// permanent.
 func (t *Topology) fixSpread(list string) (refusal string) {
 	if t.FixesSpread() {
 		return ""
