@@ -12,7 +12,7 @@ import (
 // grown reports whether the cluster still presents itself as replicated, but has more than one shard.
 func (v *View) grown() bool { return v.Replicated && len(v.present) > 1 }
 
-// headShard returns the shard whose leader is reported to Sentinel clients as the master.
+// headShard returns the head shard, which holds slot 0. Its leader is reported to Sentinel clients as the master.
 func (v *View) headShard() int {
 	if !v.grown() {
 		return 0
@@ -21,7 +21,8 @@ func (v *View) headShard() int {
 }
 
 // exchangeHead returns the placements that make node i the master, or nil if i is not a voter of the head shard. In
-// exchange, the old master takes over one of the shards that i leads, so that rebalancing does not undo the failover.
+// exchange, the old master takes over one of the shards that i leads, if possible, so that rebalancing does not undo
+// the failover.
 func (v *View) exchangeHead(i int) []topology.Place {
 	head := v.headShard()
 	places := v.preferring(head, i)

@@ -46,8 +46,8 @@ func (v *View) ShowsReplica() bool {
 	return v.Replica() && (!v.Replicated || v.FollowerIsReplica) || v.cutOff()
 }
 
-// cutOff reports whether this is a replicated node that cannot serve any keys. Such a node reports itself as a replica,
-// so that load balancers notice.
+// cutOff reports whether this is a replicated node that has been without a leader for a while, and knows no leader for
+// any shard. Such a node reports itself as a replica, so that load balancers notice.
 func (v *View) cutOff() bool {
 	led := func(shard int) bool { return v.Shards[shard].Led }
 	return v.Replicated && v.LongLeaderless && !slices.ContainsFunc(v.present, led)

@@ -18,7 +18,7 @@ const (
 	errNoSentinel   = "ERR SENTINEL needs a replicated server: start the nodes with --replicated"
 	errNoSuchMaster = "ERR No such master with that name"
 
-	// After an error, a client tries its next Sentinel, which may be on the majority side of the partition.
+	// errNoMaster makes a client try its next Sentinel, which may be on the majority side of a partition.
 	errNoMaster = "CLUSTERDOWN this node knows no master, because it does not reach a majority of the nodes"
 )
 
@@ -84,8 +84,8 @@ func (SentinelReplies) refuseFailover(out *resp.Reply) {
 	out.Error("NOPERM the sentinel-port has no password, so it changes nothing: send SENTINEL FAILOVER to the client port")
 }
 
-// namedMaster returns the node to which clients should send writes, and whether writes can succeed there. During an
-// election it returns this node, which holds writes until there is a leader.
+// namedMaster returns the node to which clients should send writes, and whether writes can succeed there. If no leader
+// is known, it returns this node, which holds writes during an election.
 func (v *View) namedMaster() (master *node, up bool) {
 	if l := v.leader(); l != nil {
 		return l, true

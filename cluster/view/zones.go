@@ -19,7 +19,7 @@ func (n *node) appendZone(out *resp.Reply) {
 }
 
 // zoneFacts reports which zones the shards cannot afford to lose, given their desired placement, and which nodes have
-// no zone.
+// no zone. The result is empty if no node has a zone.
 func (v *View) zoneFacts() (f findings.Zones) {
 	t := v.Topology
 	var zones []string
