@@ -1,7 +1,7 @@
 package config
 
-// ClientHostname returns the host name that clients should use for this node, or "" if they should use the same address
-// as other nodes.
+// ClientHostname returns the host name that clients should use for this node, or "" if they should use the address at
+// which other nodes reach it.
 func (c *Config) ClientHostname() string {
 	if c.endpointType != "hostname" {
 		return ""

@@ -22,7 +22,7 @@ func (f *flagList) addAssess(words []string) {
 func (l *loader) loadAssess(f flagList, inFlags []assignment, env []string) (*Config, error) {
 	otherTool := f.init != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil
 	otherSetting := slices.ContainsFunc(inFlags, func(a assignment) bool { return canonical(a.name) != "requirepass" })
-	// A stray argument may be a password that follows redis-cli's -a, so don't show its error.
+	// A stray argument may be a password that follows redis-cli's -a, so replace its error, which would show it.
 	isStray := func(f Fault) bool { return f.Setting == "argument" }
 	if otherTool || otherSetting || slices.ContainsFunc(l.faults, isStray) || f.file != "" || f.state != "" {
 		const want = "the only other flag allowed is --requirepass-file; put everything else in the URL, as in " +

@@ -21,7 +21,7 @@ type Backup struct {
 type S3 struct {
 	Endpoint        string
 	Region          string
-	CredentialsFile string // "" reads the credentials from the environment
+	CredentialsFile string // "" uses the environment or an IAM role
 	CACertFile      string // "" uses the system's CAs
 	SSE             string // the server-side encryption to request; "" leaves it to the bucket
 	SSEKMSKeyID     string // "" selects the AWS managed key

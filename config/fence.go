@@ -18,7 +18,8 @@ func (c *Config) RefusesWrites() bool { return c.MinReplicas >= fencingReplicas 
 // IsMinReplicas reports whether name is min-replicas-to-write or an alias for it.
 func IsMinReplicas(name string) bool { return lookup(name) == lookup(minReplicas) }
 
-// unkeptReplicas rejects a min-replicas-to-write that promises more replicas than a write actually waits for.
+// unkeptReplicas returns a Fault if min-replicas-to-write promises more replicas than a write actually waits for. A
+// value that refuses all writes is allowed.
 func (c *Config) unkeptReplicas() []Fault {
 	if c.MinReplicas == 0 || c.RefusesWrites() || c.Member() && c.MinReplicas <= (c.ReplicationFactor-1)/2 {
 		return nil

@@ -41,7 +41,7 @@ func flagHint(name string) string {
 			meant = known[name]
 		}
 	}
-	if meant == "" || len(name) < 3 && familiarFlags[name] == "" { // any short word is close to hz or hf
+	if meant == "" || len(name) < 3 && familiarFlags[name] == "" { // any short word resembles the settings hz and hf
 		return "run duva --help to list all flags"
 	}
 	return "did you mean --" + meant + "?"

@@ -28,8 +28,8 @@ func (c *Config) enterImage(env []string) (others []string) {
 		}
 	}
 	if c.Image == ComposeImage {
-		// Set this as a default. DUVA_BIND would override a redis.conf, and expose a server that the file restricts to
-		// one address.
+		// Set the default here. If the image set DUVA_BIND instead, that would override a redis.conf, and expose a
+		// server that the file restricts to one address.
 		c.Bind = []string{"*", "-::*"}
 	}
 	return others

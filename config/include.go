@@ -15,9 +15,11 @@ type Files struct {
 	Glob func(pattern string) ([]string, error) // like filepath.Glob; if nil, patterns are literal file names
 }
 
-// include reads the files of an include line or flag. As in Redis, a relative path is resolved against the dir setting
-// if an earlier line set it, and a pattern may match no files. If dir has no such file, the path is resolved against
-// the working directory.
+// include reads the files of an include line or flag. A pattern may match no files.
+//
+// After a relative-to line, a relative path starts at the configuration file's directory. Otherwise it starts at the
+// dir setting, as in Redis, if an earlier line set that and the file exists there. The fallback is the working
+// directory.
 func (r *fileReader) include(words []string, source string) {
 	if len(words) != 1 || words[0] == "" {
 		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source,
@@ -65,7 +67,7 @@ func (r *fileReader) expand(name string) ([]string, error) {
 	if _, err := r.read(name); err == nil {
 		return []string{name}, nil
 	}
-	// Glob silently ignores an unreadable directory, whose files may contain the password.
+	// Glob silently ignores an unreadable directory. Report it, because its files may set the password.
 	if dir := path.Dir(name); !r.isPattern(dir) {
 		if _, err := r.read(dir); errors.Is(err, fs.ErrPermission) {
 			return nil, err
@@ -88,7 +90,7 @@ func (r *fileReader) flags(all []assignment) []assignment {
 	return r.result
 }
 
-// add adds a line or a flag to the result.
+// add appends a line or a flag to the result. It executes include and relative-to instead of appending them.
 func (r *fileReader) add(a assignment) {
 	switch name := canonical(a.name); {
 	case name == "include":

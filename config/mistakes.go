@@ -35,7 +35,8 @@ func (l *loader) effective(name string) assignment {
 	return assignment{}
 }
 
-// warnOfMistakes checks the final values.
+// warnOfMistakes warns about likely mistakes in the final values, and records what UnusedSettingWarnings and
+// ReplicaOfWarning need.
 func (l *loader) warnOfMistakes() {
 	c := l.config
 	limit := l.effective("maxmemory")
@@ -55,9 +56,9 @@ func (l *loader) warnOfMistakes() {
 	}
 }
 
-// UnusedSettingWarnings returns a warning for each setting that has no effect because another one is missing. Setting
-// that one to 0 explicitly avoids the warning. joined reports whether the data directory belongs to a cluster, which
-// may have stored a maxmemory of its own.
+// UnusedSettingWarnings warns about maxmemory-policy without maxmemory, and about tls-cert-file without tls-port.
+// Explicitly setting maxmemory or tls-port to 0 avoids the warning. joined says whether the data directory belongs to a
+// cluster, which may have stored a maxmemory of its own.
 func (c *Config) UnusedSettingWarnings(joined bool) (all []string) {
 	if c.MaxMemoryPolicy != NoEviction && !c.givenMaxMemory && !joined {
 		all = append(all, fmt.Sprintf("maxmemory-policy %s has no effect without maxmemory, so no keys are evicted; "+

@@ -27,8 +27,8 @@ const (
 	maxVerify = 10_000    // keys per second
 
 	minLag        = 2 * time.Second // replication progress is measured only once a second
-	defaultLag    = 5 * time.Second // with follow log
-	defaultVerify = 1               // with follow log
+	defaultLag    = 5 * time.Second // applies with the option "follow log"
+	defaultVerify = 1               // applies with the option "follow log"
 )
 
 var (

@@ -57,7 +57,8 @@ func URLWarnings(address string) (warnings []string) {
 	}
 	for pair := range strings.SplitSeq(u.RawQuery, "&") {
 		name, _, _ := strings.Cut(pair, "=")
-		if pair == "" || slices.Contains(used, name) && u.Query().Has(name) { // Query skips a malformed pair
+		// u.Query drops a malformed pair, which therefore has no effect even if its name is valid.
+		if pair == "" || slices.Contains(used, name) && u.Query().Has(name) {
 			continue
 		}
 		if !parameterName.MatchString(pair) {
@@ -77,7 +78,7 @@ func (l *loader) warnOfOrigins() {
 			l.warn("origin %s: %s", o.Pattern, warning)
 		}
 		stars := strings.Count(o.Pattern, "*")
-		// Besides the wildcards, set takes a value and a deadline.
+		// Each statement takes one parameter per wildcard. The set statement also takes a value and a deadline.
 		for _, s := range []struct {
 			option, sql string
 			parameters  int

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// This file limits the damage from an invalid continuation line of an origin, which must not prevent startup.
+// An origin may span several lines (see originwrap.go). This file limits the damage from an invalid continuation line,
+// which must not prevent startup.
 
 const maxTypos = 2 // edit distance up to which a word counts as a misspelled option
 
@@ -40,8 +41,8 @@ func resemblesColumns(word string) bool {
 }
 
 // meantColumns extracts the value of the columns option from an invalid line, or returns "". The list ends at a comment
-// or at the next option. If it picks up a word that is not a column, the origin refuses all loads, so it never exposes
-// too much.
+// or at the next option. A wrong guess is safe: if the list includes a word that is not a column, the origin refuses
+// all loads rather than exposing other columns.
 func meantColumns(words []string) string {
 	if comment := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "#") }); comment >= 0 {
 		words = words[:comment]

@@ -14,8 +14,8 @@ import (
 //	    write through
 //
 // Earlier releases skipped such lines, and files written for them must still work. So a continuation line that would
-// make a valid origin invalid is skipped with a warning. Its list of columns still applies, because that hides the
-// other columns.
+// make a valid origin invalid is skipped with a warning. A columns option on that line still applies if it can, because
+// otherwise the origin would expose the columns that the operator meant to hide.
 
 // fileLine is a line of a configuration file.
 type fileLine struct {
@@ -27,9 +27,9 @@ type fileLine struct {
 // wrapping describes a line's role in an origin that spans several lines.
 type wrapping struct {
 	skipped  *skippedLine // non-nil if this is an invalid continuation line
-	ttl      string       // the value of the origin's last continuation line that has only ttl
+	ttl      string       // the value on the origin's last "ttl VALUE" continuation line
 	ttlLine  int          // that line's number
-	unlogged []string     // the origin's words without the lines that need a log; nil if none does
+	unlogged []string     // the origin's words without the lines that need a write-ahead log; nil if none does
 	strayTTL bool         // this is the server's ttl, but looks like an option of the origin above
 
 	// times holds the invalid continuation lines that have only ttl or timeout, by line number. They are turned into
@@ -144,11 +144,11 @@ func (l *fileLine) absorb(more []*fileLine) {
 	}
 }
 
-// unknownWord does not echo the word, which may be the rest of a secret.
+// unknownWord is the problem with an unrecognized line. It omits the word itself, which may be part of a secret.
 const unknownWord = "its first word is neither an origin option nor a setting"
 
 // joinLines returns an origin's words including its continuation lines, and the problem with each line that it skipped.
-// If logged is false, it also skips lines that need a write-ahead log.
+// If hasLog is false, it also skips lines that need a write-ahead log.
 func joinLines(first []string, more []*fileLine, logged bool) (words []string, refused map[*fileLine]string) {
 	problem := func(words []string) string {
 		origins, err := parseOrigins(words)
@@ -237,7 +237,7 @@ func (l *loader) reclaimTTL(all []assignment) {
 		delete(a.wrap.times, a.wrap.ttlLine)
 		for i, o := range c.Origins {
 			if joined && (slices.Equal(o.words, a.words) || slices.Equal(o.words, a.wrap.unlogged)) {
-				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option requires ttl
+				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // cannot fail: no other option requires ttl
 			}
 		}
 		l.warn("the ttl below origin %s (%s) applies to the server instead of the origin, because hf requires a "+

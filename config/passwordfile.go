@@ -49,8 +49,9 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	return a, true
 }
 
-// unreadSecret returns the Fault for a secret file that cannot be read. It hides the path if that might be the secret
-// itself. In a configuration file, even an absolute path might be; see relativeTo.
+// unreadSecret returns the Fault for a secret file that cannot be read. The operator may have given the secret instead
+// of a path, so the path is shown only after a permission error, or if it is an absolute path from an environment
+// variable. In a configuration file, relative-to could have turned a secret into an absolute path.
 func unreadSecret(s *Setting, a assignment, err error) Fault {
 	const problem = "cannot read the file: "
 	file := a.words[0]

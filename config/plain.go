@@ -73,7 +73,7 @@ func isAppendedASCII(line string) bool {
 	return (last>>8 == '\n' || last&0xff == '\n') && !strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
 }
 
-// lineWith returns the number of the first line for which has is true, or 0.
+// lineWith returns the number of the first line that satisfies the predicate, or 0.
 func lineWith(text string, has func(line string) bool) int {
 	number := 0
 	for line := range strings.Lines(text) {
@@ -116,12 +116,12 @@ func passwordIn(data []byte) (string, error) {
 }
 
 // SecretIn extracts a cluster secret from the contents of its file. Files that differ only in encoding, line endings,
-// comments and whitespace around lines give the same secret. Binary data is used as is. The result is empty if the file
-// contains no secret.
+// comments and whitespace around lines give the same secret. Binary data is only trimmed of surrounding whitespace. The
+// result is empty if the file contains no secret.
 func SecretIn(data []byte) []byte {
 	data = bytes.TrimSpace(data)
 	whole := data
-	// TrimSpace removed half of a UTF-16 newline
+	// If TrimSpace removed half of a big-endian UTF-16 newline, drop the other half.
 	if bytes.HasPrefix(data, bigMark) && len(data)%2 != 0 && data[len(data)-1] == 0 {
 		whole = data[:len(data)-1]
 	}
@@ -132,7 +132,8 @@ func SecretIn(data []byte) []byte {
 	var lines []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
-		if line != "" && line != "#" && !strings.HasPrefix(line, "# ") { // a secret may begin with #
+		// Only a # that stands alone starts a comment, because a secret may begin with one.
+		if line != "" && line != "#" && !strings.HasPrefix(line, "# ") {
 			lines = append(lines, line)
 		}
 	}

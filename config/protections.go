@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// unkept explains the consequence of ignoring each unsupported Redis setting that protects data. These settings must
-// not prevent startup, because servers from earlier releases run with them.
+// ignoredProtections maps unsupported Redis settings that protect data to the consequence of ignoring them. These
+// settings must not prevent startup, because servers from earlier releases run with them.
 var unkept = map[string]string{
 	"cluster-replica-no-failover": "any voting replica can become the leader: remove this setting",
 	"import-mode":                 "keys still expire and are evicted: remove this setting, and use IMPORT",

@@ -15,10 +15,11 @@ func (c *Config) NeededRAM(cores int) int64 {
 	if c.Compression {
 		need += limit / 20 // frequently used values stay uncompressed
 	}
-	withLog := limit*7/5 + 50<<20 // a log's entries and snapshots also need memory
+	withLog := limit*7/5 + 50<<20 // a write-ahead log's entries and snapshots also need memory
 	if c.Member() || c.AppendOnly {
 		return max(need, withLog)
 	}
-	// Bursts and stalled readers need just as much buffer space in a small cache.
+	// Allow at least 60 MB above the limit, because bursts and stalled readers need just as much buffer space in a
+	// small cache as in a large one. The estimate with a log caps this allowance.
 	return max(need, min(limit+60<<20, withLog))
 }

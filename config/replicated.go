@@ -7,7 +7,7 @@ import (
 )
 
 // FirstFactor returns the replication factor for a new cluster with the given number of servers. In a replicated
-// cluster, every server gets a replica unless replication-factor is set.
+// cluster without an explicit replication-factor, every server gets a replica, up to that setting's maximum.
 func (c *Config) FirstFactor(servers int) int {
 	if !c.Replicated || c.givenFactor {
 		return c.ReplicationFactor

@@ -20,7 +20,7 @@ const (
 	// reported as a finding.
 	compared agreement = "yes"
 
-	// shared settings are also compared. They affect keys, so CONFIG SET changes them on all replicated nodes.
+	// shared settings are also compared, and CONFIG SET changes them on all nodes of a replicated cluster.
 	shared agreement = "yes, shared"
 
 	// enforced settings need no comparison, because the cluster stores its own value, or rejects or reports a node that

@@ -35,7 +35,8 @@ func (c *Config) SpreadList() string {
 func (c *Config) LastSpreadList() string { return c.lastSpread }
 
 // addUpSpread merges all spread-keys values from one source into the last one, which has already been applied. An empty
-// value cancels those before it. An invalid value is only skipped, because release 0.8.0 starts with it.
+// value cancels those before it. An invalid earlier value is skipped with a warning, because release 0.8.0 accepted
+// such a configuration.
 func (l *loader) addUpSpread(lists []string) {
 	if len(lists) == 0 {
 		return
@@ -78,8 +79,8 @@ func (c *Config) spreadPatterns() []string {
 	return strings.FieldsFunc(c.SpreadKeys, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// hasHome reports whether spread-keys is set but does not match all keys. The other keys stay together in the home
-// shard, so their slots differ from those that cluster clients would compute.
+// hasHome reports whether spread-keys is set but does not match all keys. The unmatched keys stay together in one
+// shard, the home shard, so their slots differ from those that cluster clients would compute.
 func (c *Config) hasHome() bool {
 	list := c.SpreadList()
 	return list != "" && list != "*"

@@ -17,8 +17,8 @@ const (
 // InMemory reports whether the server is a node in a cluster that keeps no files.
 func (c *Config) InMemory() bool { return c.Storage == StorageMemory }
 
-// replaceInMemory is the default of replace-after with storage memory. A node that has stopped comes back without its
-// data, so waiting for it would not avoid a copy.
+// replaceInMemory is the default of replace-after with storage memory. It is short because a stopped node comes back
+// empty, so its data has to be copied again whether or not the cluster waits for it.
 const replaceInMemory = 30 * time.Second
 
 // storageFaults checks for conflicts between storage memory and other settings.

@@ -10,7 +10,8 @@ import (
 const ttlMeaning = "ttl does not expire keys: it is how long a cluster waits before it considers a silent node dead. " +
 	"To expire keys, use EXPIRE or SET with EX. For an origin, put ttl after its URL without dashes, as in ttl 30s"
 
-// noteTTL records the clues for TTLWarning. A user who also sets hf is assumed to know what ttl means.
+// noteTTL records the clues for TTLWarning. A user who also sets the heartbeat interval, hf, is assumed to know what
+// ttl means.
 func (l *loader) noteTTL(flags []assignment) {
 	source := l.given[lookup("ttl")]
 	if source != "flag --ttl" && source != "DUVA_TTL" || l.given[lookup("hf")] != "" {

@@ -27,7 +27,7 @@ func misspelledGuard(name string) string {
 		return ""
 	}
 	for _, guard := range guards {
-		short := len(guard) <= len("bind") // any short word is within two edits of another
+		short := len(guard) <= len("bind") // two edits easily turn one short word into another
 		if d := distance(name, guard); d <= 1 || d == 2 && (!short || sameLetters(name, guard)) {
 			return guard
 		}
@@ -60,7 +60,7 @@ func meantGuard(a assignment) string {
 }
 
 // unknownInFile skips an unknown setting with a warning, so that a file from a newer Redis works unchanged. It rejects
-// the line if skipping it could be unsafe. No message shows a value, or a word that may be a password.
+// the line if skipping it could be unsafe. Its messages omit the value, and any name that looks like a password.
 func (l *loader) unknownInFile(a assignment) {
 	if l.skipForeign(a) {
 		return
@@ -93,7 +93,7 @@ func unknownGuard(meant string) string {
 }
 
 // skipForeign handles a setting that only Redis has. It also rejects any unknown setting whose value hides a guard. It
-// reports whether it handled a.
+// reports whether it did either.
 func (l *loader) skipForeign(a assignment) bool {
 	name := canonical(a.name)
 	if guard := guardWithin(a); guard != "" {

@@ -29,8 +29,8 @@ func (f Fault) subject(shown string) string {
 }
 
 // forStartup rewords the messages that are also sent as replies, for example to CONFIG SET and ACL LOAD. Programs may
-// match on a reply, so only Fault.Error uses the clearer wording. Where one string is a prefix of another, the longer
-// one must come first.
+// match on a reply, so only Fault.Error and startup warnings use the clearer wording. Where one string is a prefix of
+// another, the longer one must come first.
 var forStartup = strings.NewReplacer(
 	"want at most 512 bytes: clients that have not authenticated cannot send more",
 	"the password must be at most 512 bytes long, because clients cannot send more before they authenticate",
