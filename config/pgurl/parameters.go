@@ -80,8 +80,8 @@ func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
 }
 
-// isOn parses a boolean. libpq only accepts 1, which would make "true" mean off, so we accept some words too. As in
-// libpq, any other value means off. That is why this is not outbound.IsYes, which accepts more values for Redis URLs.
+// isOn parses a boolean. libpq treats only 1 as on, which would make "true" mean off, so we also accept true, yes and
+// on. Any other value means off, as in libpq. outbound.IsYes, which serves Redis URLs, would accept too many values.
 func isOn(value string) bool {
 	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }

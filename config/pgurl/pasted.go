@@ -79,12 +79,12 @@ type translation struct {
 	unknown []string          // name=value pairs
 
 	mode       string // the strictest sslmode that other parameters ask for
-	ssl        bool   // it is a PostgreSQL URL with ssl=true
-	prisma     bool   // it has Prisma's sslaccept
+	ssl        bool   // the URL is for PostgreSQL and has ssl=true
+	prisma     bool   // the URL has Prisma's sslaccept
 	searchPath string
 }
 
-// The parameter names in these tables are lowercase, without - and _; see folded.
+// Names and values are looked up in these tables in lowercase, without - and _; see folded.
 var (
 	// ignoredParameters only tune the application's connection pool or driver.
 	ignoredParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
@@ -212,7 +212,7 @@ func (t *translation) settleTLS() {
 
 // query returns the translated parameters.
 func (t *translation) query() string {
-	// Skip the schema public: it is the default, and poolers reject the options parameter.
+	// Omit a search path of "public": it is the default, and connection poolers reject the options parameter.
 	if name := strings.Trim(t.searchPath, `"`); name != "" && name != "public" {
 		option := "-csearch_path=" + strings.NewReplacer(`\`, `\\`, " ", `\ `).Replace(t.searchPath)
 		option = strings.ReplaceAll(url.QueryEscape(option), "+", "%20")
