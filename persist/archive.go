@@ -30,7 +30,7 @@ type Archive struct {
 type Snapshot struct {
 	Name    string // file name to pass to Archive.Open
 	Index   uint64
-	Damaged bool // the file is unreadable or does not match its record in the log
+	Damaged bool // the log has a record of the file, but the file is unreadable or does not match it
 }
 
 // Inspect reads a log without modifying or locking any file. Chain is the only option that it uses. It returns

@@ -9,8 +9,8 @@ import (
 )
 
 // makeRoom frees space on a full disk so that Open can create its first segment. It deletes unfinished snapshots and
-// obsolete or preallocated segments, and truncates the trailing zeros of the remaining segments. It removes nothing
-// that the startup scan would read, so it is safe to crash partway through.
+// obsolete or preallocated segments, and truncates the trailing zeros of the remaining segments. It removes no data
+// that startup needs, so it is safe to crash partway through.
 func (s *scan) makeRoom() error {
 	l := s.l
 	if err := s.removeUnfinished(); err != nil {
@@ -42,8 +42,8 @@ func (s *scan) makeRoom() error {
 	return l.disk.SyncDir("log")
 }
 
-// cutOff truncates seg to size. It updates the superblock first, because otherwise the next startup would mistake the
-// shorter file for corruption.
+// truncateSegment truncates seg to size. If the superblock records the size of seg, it is updated first, because
+// otherwise the next startup would mistake the shorter file for corruption.
 func (s *scan) cutOff(seg *segment, size int64) error {
 	l := s.l
 	if size >= seg.size || l.superFile == nil {

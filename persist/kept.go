@@ -21,8 +21,8 @@ const (
 	keptSuffix = ".kept"
 
 	// keptList is the file that lists the kept files, one per line, with the original name and the time passed to Keep.
-	// It is written once a snapshot makes one of those files obsolete. If the node restarts before that, it replays the
-	// same entries, so the log's owner calls Keep again.
+	// Keep does not write it, but it is written before any of those files is renamed. If the node restarts before that,
+	// it replays the same entries, so the log's owner calls Keep again.
 	keptList = "kept"
 
 	// timeMark is the name prefix of a line that refers to no file. Such a line records the time of a Keep call, which
@@ -47,11 +47,11 @@ type keeping struct {
 
 // ObserveKept registers two callbacks for the release of kept files.
 //
-// data returns the current size of the dataset, which is an upper bound for the next snapshot. Without it, the log
-// reserves as much space for that snapshot as if no keys had been deleted.
+// The data callback returns the current size of the dataset, which is an upper bound for the next snapshot. Without it,
+// the log reserves as much space for that snapshot as if no keys had been deleted.
 //
-// report is called with the time of a Keep whose files were deleted to free space. If that has already happened, for
-// example during Open, it is called immediately.
+// The report callback receives the time of a Keep whose files were deleted to free space. If that has already happened,
+// for example during Open, ObserveKept calls it immediately.
 func (l *Log) ObserveKept(data func() int64, report func(at int64)) {
 	l.kept.data, l.kept.report = data, report
 	if l.kept.yielded != 0 {
@@ -86,8 +86,8 @@ func (l *Log) Keep(at int64) {
 	}
 }
 
-// Release cancels the Keep calls with times up to and including upTo, and deletes their obsolete files. The log remains
-// usable after an error.
+// Release cancels the Keep calls with times up to and including upTo, and deletes the obsolete files that no later Keep
+// retains. The log remains usable after an error.
 func (l *Log) Release(upTo int64) (err error) {
 	k := &l.kept
 	var due []string
@@ -103,7 +103,8 @@ func (l *Log) Release(upTo int64) (err error) {
 	for _, name := range due {
 		_, renamed := k.bytes[name]
 		if renamed {
-			// If a crash undoes this, Open deletes the file again.
+			// The removal is not synced. If a crash undoes it, Open deletes the file, unless the list on disk still has
+			// it.
 			err = errors.Join(err, l.disk.Remove(name+keptSuffix))
 		}
 		delete(k.since, name)
@@ -116,7 +117,7 @@ func (l *Log) Release(upTo int64) (err error) {
 	return err
 }
 
-// remove deletes a segment or snapshot that the log no longer needs. If the file is kept, it is renamed instead.
+// remove deletes a segment or snapshot that the log no longer needs. A kept file is renamed instead, if possible.
 func (l *Log) remove(name string, size int64) error {
 	at, kept := l.kept.since[name]
 	if !kept {
@@ -182,7 +183,7 @@ func (l *Log) openKept(release bool) error {
 		if len(l.kept.bytes) > 0 {
 			l.kept.noteYield(slices.Max(slices.Collect(maps.Values(l.kept.since))))
 		}
-		_ = l.Release(math.MaxInt64) // files that it fails to delete are now unlisted, so they are retried
+		_ = l.Release(math.MaxInt64) // the loop below and sweepAll retry any failed deletion
 	}
 	files, err := l.disk.List("log")
 	for _, f := range files {
@@ -208,12 +209,13 @@ func (l *Log) keptCrowd() bool {
 	if k.limit > 0 {
 		free = min(free, k.limit-l.Bytes()-l.snapshots().all-k.size(""))
 	}
-	entries := int64(l.Pending()) + l.segmentBytes() + max(l.segmentBytes(), l.softLimit()/16) // see Stale
+	// Stale asks for the next Measure after at most softLimit/16 bytes.
+	entries := int64(l.Pending()) + l.segmentBytes() + max(l.segmentBytes(), l.softLimit()/16)
 	return l.cramped() || free < entries+l.nextSnapshotBytes()
 }
 
-// nextSnapshotBytes estimates the size of the largest snapshot that the log may soon request. It returns 0 if only the
-// last segment is in use, because the log requests no snapshot for that one.
+// nextSnapshotBytes estimates the size of the largest snapshot that the log may soon request. It returns 0 if the
+// replicas need no segment but the last, because a snapshot would then free no older segment.
 func (l *Log) nextSnapshotBytes() (largest int64) {
 	if n := len(l.segments); n < 2 || !l.pinned(l.segments[n-2]) {
 		return 0

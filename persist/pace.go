@@ -10,7 +10,8 @@ package persist
 const minGoalBytes = 16 << 20
 
 // paceSeconds is the window over which the log measures its write rate. A steady write load triggers a snapshot about
-// once per window, as does every longer pause between bursts. A window of a few seconds would cost noticeable CPU time.
+// once per window. A pause that outlasts the window lowers the goal, so it can trigger a snapshot too. With a window of
+// a few seconds, these snapshots would cost noticeable CPU time.
 const paceSeconds = 60
 
 // Usage describes how the log's entries will be used, which only the log's owner knows.

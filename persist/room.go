@@ -21,8 +21,8 @@ import (
 // snapshots of a full cache cannot grow, so its segments may use up to 7/8 (see bonus).
 
 const (
-	leanBytes       = 64 << 20  // soft limit for a log with no data, unless Options.MaxBytes is lower
-	maxBaseBytes    = 256 << 20 // replaces leanBytes on a large disk; see baseLength
+	leanBytes       = 64 << 20  // the default base length; see baseLength
+	maxBaseBytes    = 256 << 20 // the maximum base length, on a large disk
 	baseDivisor     = 16        // the base length grows to at most 1/16 of the available space
 	minSegmentBytes = 2 << 20   // segment size when space is tight, unless Options.SegmentBytes is lower
 	reserveBytes    = 1 << 20   // see reserve
@@ -33,7 +33,7 @@ const (
 // space holds the results of the last Measure.
 type space struct {
 	total      int64 // maximum combined size of segments and snapshots
-	segments   int64 // maximum size of the segments, given the current snapshot files and Log.spare
+	segments   int64 // maximum size of the segments, given the current snapshot files and snapshotMargin
 	baseLength int64 // see Log.baseLength
 	capacity   int64 // see Options.Capacity
 }
@@ -50,8 +50,12 @@ type Room struct {
 	Urgent bool // the log is near its limit or has reached its Budget: snapshots must not be postponed
 
 	Entries int64 // bytes left for entries; an entry that deletes keys is allowed even if Full is set
-	Follow  int64 // Entries plus part of the reserve, for a follower taking small entries from a leader with more room
-	Last    int64 // Entries plus most of the reserve, for entries that delete all keys; the rest is for startup
+	// Follow is Entries plus part of the reserve. It lets a follower accept small entries, such as deletions, from a
+	// leader that has more free space.
+	Follow int64
+	// Last is Entries plus most of the reserve, for entries that delete all keys. The rest of the reserve is left for
+	// the next startup.
+	Last int64
 }
 
 // Room returns the state of the disk, based on the last Measure and the flushes since then.
@@ -99,19 +103,21 @@ func (l *Log) measure(limit int64) {
 	}
 	segments, snapshots := l.Bytes(), l.snapshots().all
 	if free < 8*(leanBytes+2*snapshots) { // with ample space, skip the slow listing that counts unfinished files
-		yielding := l.kept.size("snap/") // kept snapshots can be released to make room for a large entry
+		// Count kept snapshots as space for segments, because they can be released to make room for a large entry.
+		yielding := l.kept.size("snap/")
 		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
 	}
 	total := min(l.space.total, free+segments+snapshots)
 	l.space = space{total, segments + max(0, free-l.spare()), l.baseLength(total), l.space.capacity}
 	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
-		p.shorten(p.size - l.spare()) // after FLUSHALL, the snapshots need a few blocks
+		p.shorten(p.size - l.spare()) // free a few blocks for the snapshots that follow a FLUSHALL
 	}
 }
 
-// baseLength returns the part of the soft limit that does not depend on the size of the data. With little data, a log
-// of leanBytes fills within seconds, and the resulting snapshots take a fifth of the CPU time. On a large disk, the log
-// therefore also borrows the space that the data may need later.
+// baseLength returns the base length, which is the part of the soft limit that applies even with no data. Under heavy
+// writes to a small dataset, a log of leanBytes fills within seconds, and the resulting snapshots take a fifth of the
+// CPU time. On a large disk the base length is therefore higher, by at most twice the amount by which the data can
+// still grow.
 func (l *Log) baseLength(total int64) int64 {
 	if l.opt.Capacity == nil {
 		return leanBytes
@@ -172,9 +178,9 @@ func (l *Log) limit() int64 { return l.baseLimit() + l.bonus() }
 // baseLimit returns the part of limit that is safe no matter how much the data grows.
 func (l *Log) baseLimit() int64 { return l.usable() / 8 * 3 }
 
-// bonus returns the extra log space available when the data is near its capacity, so that the snapshots cannot grow
-// much. With only baseLimit, a full cache on a disk three times its size would rewrite all keys whenever a fifth of
-// them had changed.
+// bonus returns the log space that is allowed beyond baseLimit. When the data is near its capacity, the snapshots
+// cannot grow much, so the log may use the space set aside for their growth. Without the bonus, a full cache on a disk
+// three times its size would write new snapshots whenever a fifth of its keys had changed.
 func (l *Log) bonus() int64 {
 	growth := l.space.capacity - l.snapshots().all
 	if l.space.capacity == 0 || growth < 0 || !l.fits() {
@@ -194,7 +200,8 @@ func (l *Log) minLength() int64 {
 // fits reports whether the disk has room for the data and a log.
 func (l *Log) fits() bool { return l.baseLimit() >= l.minLength() }
 
-// Needs returns the free space below which Room reports Full, even if the log is as short as possible.
+// Needs returns how much free disk space the log needs in addition to its current files. With less, Room reports Full,
+// and deleting segments does not help.
 func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.minLength()/3+1)*8-l.Bytes()) }
 
 // Space returns the maximum combined size of segments and snapshots, or 0 if no limit is known.
@@ -239,7 +246,8 @@ func (l *Log) bulkRoom() (bytes int64) {
 }
 
 // Together returns the maximum combined size of snapshots that are written concurrently. A single snapshot may be
-// larger. Their buffers can take the same amount of memory, so the limit is lower for a small cache.
+// larger. Snapshots can occupy their full size in memory while they are written, so the limit is lower for a small
+// cache.
 func (l *Log) Together() int64 {
 	return min(l.softLimitWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8
 }
@@ -256,7 +264,8 @@ func (l *Log) segmentBytes() int64 {
 	return min(l.opt.SegmentBytes, max(length/8, minSegmentBytes)) &^ (blockBytes - 1)
 }
 
-// spare returns the space that is kept free for the snapshots of empty shards.
+// snapshotMargin returns the disk space that segments leave free, so that the small snapshots of emptied shards can be
+// written even on a full disk.
 func (l *Log) spare() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
 
 // reserve returns the segment space that ordinary entries may not use. It is set aside for startup, the elections that
@@ -274,8 +283,9 @@ func (s *segment) shorten(size int64) {
 	_ = s.file.Truncate(size)
 }
 
-// tighten replaces segments that have become too large for the disk because the data or other files have grown. If the
-// current segment is the only one, it starts a new segment so that Clean can delete the current one.
+// tighten shrinks oversized segments when disk space is short, for example because the data or other files have grown.
+// It truncates the preallocated segment. If the current segment is the only one and no replica needs it, tighten starts
+// a new segment so that Clean can delete the current one.
 func (l *Log) tighten() error {
 	size := l.segmentBytes()
 	if l.err != nil || l.fits() && l.live() < l.limit() {

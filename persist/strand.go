@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Strand is a contiguous run of one replica's entries. An intact log has one strand per replica. A new strand starts
+// Strand is a contiguous run of one replica's entries. A log usually has one strand per replica. A new strand starts
 // after damage, after a snapshot is installed, and at the gap that follows kept segments.
 type Strand struct {
 	Group     Group
-	From      Point // position before the first entry; its Term is 0 after damage
+	From      Point // position before the first entry; its Term is 0 if damage has hidden it
 	Hard      Hard  // state after the last entry
 	LastTerm  uint64
 	Config    []byte // the last known configuration; may be nil
@@ -17,13 +17,15 @@ type Strand struct {
 
 	Dropped bool   // the node has deleted the replica, so the group may have any number of later entries
 	Halted  string // why the replica was halted after damage (see the Votes kind of Doubt); empty if it was not
-	Kept    int64  // time of the latest Log.Keep at which the strand held all of the replica's entries, or 0
+	// Kept is the time of the latest Log.Keep that retained the strand's end, if the segments after it were deleted,
+	// and otherwise 0. The strand holds all the entries that the replica had at that time.
+	Kept int64
 
 	log     *Log
 	entries replica
 }
 
-// Read calls visit with the entries from index after+1 through last, in batches. It verifies all the data it reads.
+// Read calls visit with the entries whose indexes are in (after, last], in batches. It verifies all the data it reads.
 func (s *Strand) Read(after, last uint64, visit func([]Entry) error) error {
 	m := &s.entries
 	for i := range m.stretches {

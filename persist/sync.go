@@ -9,8 +9,8 @@ import (
 
 // Sync makes all flushes (batched writes to the log) durable. After an error they may be lost, and the node must stop.
 //
-// Sync panics if it is called between BeginSync and Synced. The kernel may report an I/O error to only one of two
-// concurrent syncs, and the other would then consider lost flushes durable.
+// Sync must not be called between BeginSync and Synced, and panics rather than start a second sync. The kernel may
+// report an I/O error to only one of two concurrent syncs, and the other would then consider lost flushes durable.
 func (l *Log) Sync() error {
 	if l.err != nil || l.durable == l.number {
 		return l.err
@@ -60,8 +60,8 @@ func (l *Log) Synced(s *Syncing) error {
 	return l.err
 }
 
-// Waits reports whether the next Flush, or the Sweep that follows it, may wait for a sync. Otherwise Flush only writes
-// to the page cache.
+// Waits reports whether the next Flush, or the Sweep that follows it, may wait for a sync of the segment. Otherwise
+// Flush only writes to the page cache, unless it has to store a new level in the superblock.
 func (l *Log) Waits() bool {
 	return l.opt.Fsync == FsyncAlways || l.weighty || !l.segment().holds(l.Pending())
 }
