@@ -22,7 +22,7 @@ func NewTable(polynomial uint64) *Table {
 		}
 		return crc
 	}
-	// The product of two bit-reversed numbers is shifted by one bit, so the factors compensate with one bit less.
+	// The product of two bit-reversed numbers is off by one bit position, so distance is one bit short of a block.
 	const one, distance = 1 << 63, 8*blockBytes - 1
 	t := &Table{factors: [2]uint64{shift(one, distance+64), shift(one, distance)}}
 	for b := range t.sums[0] {
