@@ -6,8 +6,9 @@ import (
 	"io"
 )
 
-// Dragonfly, KeyDB and Redis 8.10 extend the RDB format, and use the same numbers for different types. The RDB version
-// distinguishes these dialects. The Reader reports their values as the equivalent standard types.
+// Dragonfly, KeyDB and Redis 8.10 extend the RDB format, and some type numbers mean different things in these dialects.
+// The RDB version says which meaning applies. The Reader reports a value as the equivalent standard type, if there is
+// one.
 const (
 	versionForks     = 9  // RDB version of Redis 5 and 6, which Dragonfly and KeyDB also write
 	versionTemplates = 15 // RDB version of Redis 8.10

@@ -5,11 +5,14 @@ import (
 	"math"
 )
 
-// There are three RDB types for hashes whose fields can expire. The Reader reports all of them as TypeExpiringHash.
+// Redis and Valkey write three RDB types for hashes whose fields can expire. The Reader reports all of them as
+// TypeExpiringHash.
 //
 //	22  count, then (field, value, expiry)...                     Valkey only; expiry is 8 bytes, -1 for none
-//	24  first expiry (8 bytes), count, (offset, field, value)...  offset is a length: expiry - first + 1, or 0 for none
+//	24  first expiry (8 bytes), count, (offset, field, value)...  offset is expiry - first + 1, or 0 for none
 //	25  first expiry (8 bytes), listpack of field, value, expiry  expiry is 0 for none
+//
+// Counts and offsets use RDB's length encoding.
 const (
 	typeValkeyHash       = 22
 	typeExpiringListpack = 25

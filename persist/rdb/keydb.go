@@ -16,8 +16,8 @@ const (
 
 const typeKeyDBCron = 64
 
-// accept consumes the bytes in next if the input continues with them, and reports whether it did. An input error is
-// left for the next read to report.
+// accept consumes the given bytes if they come next in the input, and reports whether it did. An input error is left
+// for the next read to report.
 func (s *source) accept(next string) bool {
 	if s.need(len(next)) != nil || string(s.buf[s.from:s.from+len(next)]) != next {
 		return false

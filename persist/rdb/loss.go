@@ -112,7 +112,7 @@ func (s *skipper) repeat(n uint64, skip func()) {
 }
 
 func (s *skipper) array() {
-	const integer, double, forms = 1, 2, 4 // the other two are strings
+	const integer, double, forms = 1, 2, 4 // element encodings; 0 and 3 are strings
 	elements := s.length()
 	if s.choice(2) == 1 {
 		s.length() // the ARINSERT position

@@ -130,8 +130,8 @@ func (r *Reader) module(id uint64) (*Module, error) {
 	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, maxModuleFields)
 }
 
-// moduleAux skips a module's auxiliary data, which belongs to no key, and returns the module's name. void reports
-// whether the data is an empty list of spelling dictionaries, which RediSearch 2 writes to every RDB file.
+// moduleAux skips a module's auxiliary data, which belongs to no key, and returns the module's name. It also reports
+// whether the data is just an empty list of spelling dictionaries, which RediSearch 2 writes to every RDB file.
 func (r *Reader) moduleAux() (_ []byte, void bool, _ error) {
 	id, err := r.src.length()
 	name := moduleName(id)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 )
 
-// This file handles the types added since Redis 7.4 and Valkey 9.0. The hash encodings are in expiring.go, and the
-// stream encodings are in stream.go and streamproducer.go.
+// This file maps the hash and stream types of recent Redis and Valkey releases to the types that callers see, and back.
+// The hash encodings are in expiring.go, and the stream encodings are in stream.go and streamproducer.go.
 
 const leastOpcode = 128 // types count up from 0, and opcodes down from 255
 
@@ -40,7 +40,7 @@ func (e *Encoder) written(t Type) Type {
 	return t
 }
 
-// versionFor returns the lowest RDB version that can hold a value of type t.
+// versionFor returns the RDB version to declare for a value of type t.
 func (e *Encoder) versionFor(t Type) int {
 	switch e.written(t) {
 	case typeValkeyHash:

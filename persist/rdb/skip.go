@@ -8,7 +8,7 @@ import (
 // Skipped returns the total length of the strings that the Reader has skipped because of Options.SkipAbove.
 func (r *Reader) Skipped() int64 { return r.src.skipped }
 
-// value reads a string like text, but applies Options.SkipAbove. A skipped string is returned as empty.
+// value is like source.text, but applies Options.SkipAbove. A skipped string is returned as empty.
 func (s *source) value(space *[]byte) (text, error) {
 	if s.skipAbove > 0 {
 		if skipped, err := s.skipLong(); skipped || err != nil {

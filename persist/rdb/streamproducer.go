@@ -37,7 +37,7 @@ func (r *streamReader) window(s *source) (Element, error) {
 	return r.element(StreamWindow, nil, seconds, names, uint64(r.producers)), nil
 }
 
-// idempotence returns the next element of the idempotency state after the header that window has read.
+// idempotence returns the next element of the idempotency state. The header must already have been read.
 func (r *streamReader) idempotence(s *source, space *[]byte) (Element, error) {
 	s.begin()
 	switch {

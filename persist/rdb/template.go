@@ -107,7 +107,8 @@ func (r *Reader) leadingNames(t Type) ([][]byte, error) {
 	return r.fieldNames(n)
 }
 
-// packedValues opens the listpack that holds the values. It returns names, or the template's names if names is nil.
+// packedValues opens the listpack that holds the values, and returns the field names. If the names argument is nil,
+// they come from the template whose ID starts the listpack.
 func (r *Reader) packedValues(names [][]byte) ([][]byte, error) {
 	n, err := r.openListpack()
 	if err != nil {
