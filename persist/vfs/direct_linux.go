@@ -74,7 +74,8 @@ const stagedBytes = 32 << 10
 // write writes p to a file opened with O_DIRECT and O_DSYNC. If ok is false, the caller must write all of p in some
 // other way.
 func (s *syncer) write(fd uintptr, p []byte, off int64) (errno syscall.Errno, ok bool) {
-	if resting() || !s.mu.TryLock() { // io_submit sends the data to the disk, so a bad disk can block it
+	// A slow disk can block io_submit, which sends it the data. So avoid it while resting reports a recent slow write.
+	if resting() || !s.mu.TryLock() {
 		return 0, false
 	}
 	defer s.mu.Unlock()
@@ -86,7 +87,8 @@ func (s *syncer) write(fd uintptr, p []byte, off int64) (errno syscall.Errno, ok
 	}
 	n, ok := s.run(iocb{opcode: opPwrite, file: uint32(fd), buf: uint64(uintptr(unsafe.Pointer(&p[0]))), bytes: uint64(len(p)), offset: off})
 	runtime.KeepAlive(p)
-	if ok && n < 0 && syscall.Errno(-n) != syscall.EINVAL { // EINVAL: the disk has larger blocks
+	// EINVAL means that the disk has larger blocks, so the caller should fall back to an ordinary write.
+	if ok && n < 0 && syscall.Errno(-n) != syscall.EINVAL {
 		return syscall.Errno(-n), true
 	}
 	return 0, ok && n == int64(len(p))
