@@ -69,7 +69,7 @@ func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
 
 // readResult interprets the result of a read into a buffer of the given size, and reports whether more input may be
 // available.
-func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err error) {
+func readResult(n int, errno syscall.Errno, size int) (_ int, more bool, err error) {
 	switch {
 	case errno == syscall.EAGAIN:
 		return 0, false, nil
@@ -78,7 +78,7 @@ func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err err
 	case n == 0:
 		return 0, false, io.EOF
 	}
-	return n, n == room, nil
+	return n, n == size, nil
 }
 
 // share runs the shared rounds, and writes the replies of those that have completed.

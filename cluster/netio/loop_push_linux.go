@@ -40,8 +40,8 @@ func (l *loop) tell(c *conn) turn.Event {
 }
 
 const (
-	manyCalled   = 64 // writing to this many clients takes longer than all of gather's pauses
-	gatherPauses = 4  // after this many pauses, messages are sent even if more keep arriving
+	gatherClients = 64 // writing to this many clients takes longer than all of gather's pauses
+	gatherPauses  = 4  // after this many pauses, messages are sent even if more keep arriving
 )
 
 // gather waits briefly for more publishers if this turn produced messages for many clients, so that their messages
@@ -51,7 +51,7 @@ func (l *loop) gather() (clients int) {
 	woken := l.woken
 	for range gatherPauses {
 		now := l.srv.node.Woken()
-		if now == woken || l.called() < manyCalled {
+		if now == woken || l.called() < gatherClients {
 			break
 		}
 		woken = now

@@ -32,7 +32,7 @@ type readAhead struct {
 	// busy is set if the connection's driver, the goroutine that runs its commands, holds the socket's read lock. The
 	// read-ahead goroutine then reads from a duplicate descriptor.
 	busy    syscall.RawConn
-	copied  atomic.Pointer[os.File]
+	dupFile atomic.Pointer[os.File]
 	ending  atomic.Bool
 	wake    chan struct{} // interrupts awaitEnd
 	stopped chan struct{}
@@ -84,7 +84,7 @@ func (c *conn) endAhead() {
 		return
 	}
 	a.ending.Store(true)
-	if f := a.copied.Load(); f != nil {
+	if f := a.dupFile.Load(); f != nil {
 		_ = f.SetReadDeadline(outbound.Past)
 	}
 	outbound.Signal(a.wake)
@@ -115,8 +115,8 @@ func (a *readAhead) read(client *node.Client, arrived func()) {
 		}
 		f := os.NewFile(uintptr(fd), "")
 		defer f.Close()
-		a.copied.Store(f)
-		defer a.copied.Store(nil)
+		a.dupFile.Store(f)
+		defer a.dupFile.Store(nil)
 		from = f
 	}
 	for {

@@ -19,10 +19,10 @@ import (
 // Limits for connections to sentinel-port, whose clients are unauthenticated. A connection that exceeds any of them is
 // closed.
 const (
-	sentinelWord    = 1 << 10  // bytes per argument
-	sentinelCommand = 16 << 10 // bytes in an incomplete command
-	sentinelBacklog = 64       // messages queued for the client
-	sentinelStall   = 10 * time.Second
+	sentinelArgBytes     = 1 << 10  // bytes per argument
+	sentinelCommand      = 16 << 10 // bytes in an incomplete command
+	sentinelBacklog      = 64       // messages queued for the client
+	sentinelWriteTimeout = 10 * time.Second
 )
 
 // Sentinel serves sentinel-port. It implements cluster.SentinelPort.
@@ -137,7 +137,7 @@ func (s *Sentinel) enter(nc net.Conn, limit int) bool {
 // read runs a connection's commands until it closes.
 func (s *Sentinel) read(c *sentinelConn) {
 	var in resp.Parser
-	in.SetLimits(resp.Limits{MaxBulk: sentinelWord})
+	in.SetLimits(resp.Limits{MaxBulk: sentinelArgBytes})
 	for open := true; open; {
 		switch args, err := in.Next(); {
 		case err != nil:
@@ -163,7 +163,7 @@ func (c *sentinelConn) step(call func(*resp.Reply)) (open bool) {
 	if call(&out); out.Len() == 0 {
 		return true
 	}
-	_ = c.nc.SetWriteDeadline(time.Now().Add(sentinelStall))
+	_ = c.nc.SetWriteDeadline(time.Now().Add(sentinelWriteTimeout))
 	if _, err := c.nc.Write(out.AppendTo(nil)); err != nil || c.session.Closing() {
 		_ = transport(c.nc).Close()
 		return false

@@ -21,11 +21,11 @@ type tlsRecords struct {
 	socket atomic.Pointer[net.Conn] // closed while a loop serves the client; other goroutines may set deadlines
 
 	// These fields are owned by whichever loop or goroutine is serving the client.
-	fd     int    // -1 while the client has its own goroutine
-	empty  bool   // the last read drained the socket
-	hungry bool   // readSealed has no plaintext yet, so read from the socket even if empty is set
-	unsent []byte // the rest of a partial write; a goroutine takes the client over from its loop to send it
-	cutter recordCutter
+	fd       int    // -1 while the client has its own goroutine
+	empty    bool   // the last read drained the socket
+	mustRead bool   // readSealed has no plaintext yet, so read from the socket even if empty is set
+	unsent   []byte // the rest of a partial write; a goroutine takes the client over from its loop to send it
+	cutter   recordCutter
 
 	room  int             // largest read that crypto/tls has requested, which is its record buffer size
 	grown func(bytes int) // called with each new value of room; nil during the handshake
@@ -60,7 +60,7 @@ func (c *tlsRecords) readSocket(p []byte) (int, error) {
 	if c.fd < 0 {
 		return c.conn().Read(p)
 	}
-	if !c.empty || c.hungry {
+	if !c.empty || c.mustRead {
 		n, more, err := readSome(c.fd, p)
 		if c.empty = !more; n > 0 || err != nil {
 			return n, err
@@ -122,7 +122,7 @@ func (m *member) readSealed(buffer []byte) (n int, more bool, err error) {
 	m.records.empty = false // input may have arrived since the last call
 	for n < len(buffer) && err == nil {
 		var read int
-		m.records.hungry = n == 0
+		m.records.mustRead = n == 0
 		read, err = m.sealed.Read(buffer[n:])
 		n += read
 	}

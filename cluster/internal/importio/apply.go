@@ -109,7 +109,7 @@ func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) err
 			return nil
 		case err == nil && m.written(db, args):
 		case err == nil && m.skips != nil && string(args[0]) == "FT.CREATE":
-			args = m.skips.names.spare(args)
+			args = m.skips.names.withoutTaken(args)
 			if args != nil {
 				err = put(db, args)
 			}

@@ -49,7 +49,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)
 	if err != nil && !full {
 		_ = m.waitIdleUntil(time.Now().Add(undoTimeout)) // keep in-flight writes out of the next attempt
-		return nil, clause{err}
+		return nil, unpunctuated{err}
 	}
 	lack, err := m.shortage(dump, full)
 	switch {

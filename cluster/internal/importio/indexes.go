@@ -46,7 +46,7 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 	for _, name := range names {
 		info, err := c.Ask("FT.INFO", name)
 		if err != nil {
-			if now, unknown := listIndexes(c.RedisConn); unknown == nil && !slices.Contains(now, name) {
+			if now, listErr := listIndexes(c.RedisConn); listErr == nil && !slices.Contains(now, name) {
 				continue // a client just dropped the index
 			}
 			return nil, nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
@@ -100,7 +100,7 @@ func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (al
 		case !slices.Contains(indexes, name):
 			asked[name] = true
 			info, err := c.Ask("FT.INFO", name)
-			index := string(fact(info, "index_name").Text)
+			index := string(infoField(info, "index_name").Text)
 			if slices.Contains(indexes, index) {
 				aliases[index] = append(aliases[index], name)
 			} else if err == nil {
@@ -131,19 +131,19 @@ func listIndexes(c *outbound.RedisConn) (names []string, err error) {
 // definition converts Redis's RESP2 reply to FT.INFO into an FT.CREATE command. It keeps options that this server may
 // not support, because an error is better than an index that matches different keys.
 func definition(name string, info resp.Value) [][]byte {
-	rule := fact(info, "index_definition")
-	words := append([]string{"FT.CREATE", name, "ON", string(fact(rule, "key_type").Text)}, counted("PREFIX", fact(rule, "prefixes"))...)
+	rule := infoField(info, "index_definition")
+	words := append([]string{"FT.CREATE", name, "ON", string(infoField(rule, "key_type").Text)}, counted("PREFIX", infoField(rule, "prefixes"))...)
 	for _, option := range []struct{ fact, word, usual string }{
 		{"filter", "FILTER", ""}, {"default_language", "LANGUAGE", "english"}, {"language_field", "LANGUAGE_FIELD", "__language"},
 		{"default_score", "SCORE", "1"}, {"score_field", "SCORE_FIELD", "__score"}, {"payload_field", "PAYLOAD_FIELD", "__payload"},
 	} {
-		if value := wordOf(fact(rule, option.fact)); value != "" && value != option.usual {
+		if value := wordOf(infoField(rule, option.fact)); value != "" && value != option.usual {
 			words = append(words, option.word, value)
 		}
 	}
-	words = append(words, counted("STOPWORDS", fact(info, "stopwords_list"))...)
+	words = append(words, counted("STOPWORDS", infoField(info, "stopwords_list"))...)
 	words = append(words, "SCHEMA")
-	for _, field := range fact(info, "attributes").List {
+	for _, field := range infoField(info, "attributes").List {
 		words = append(words, fieldDefinition(field)...)
 	}
 	return sliceutil.Bytes(words...)
@@ -152,7 +152,7 @@ func definition(name string, info resp.Value) [][]byte {
 // fieldDefinition returns the FT.CREATE arguments for one attribute in FT.INFO, which consists of name-value pairs
 // followed by flags.
 func fieldDefinition(field resp.Value) []string {
-	value := func(name string) string { return wordOf(fact(field, name)) }
+	value := func(name string) string { return wordOf(infoField(field, name)) }
 	words := []string{value("identifier"), "AS", value("attribute"), value("type")}
 	if value("type") == "VECTOR" { // the other parameters tune a graph index, which this server does not use
 		return append(words, value("algorithm"), "6", "TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
@@ -169,8 +169,8 @@ func fieldDefinition(field resp.Value) []string {
 	return words
 }
 
-// fact looks up name in a list of alternating names and values. It returns the zero Value if name is missing.
-func fact(list resp.Value, name string) resp.Value {
+// infoField looks up name in a list of alternating names and values. It returns the zero Value if name is missing.
+func infoField(list resp.Value, name string) resp.Value {
 	for pair := range slices.Chunk(list.List, 2) {
 		if len(pair) == 2 && string(pair[0].Text) == name {
 			return pair[1]

@@ -41,7 +41,7 @@ func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
 			if err != nil && !unknownIndex.MatchString(err.Error()) {
 				return nil, err
 			}
-			live[name] = string(fact(info, "index_name").Text)
+			live[name] = string(infoField(info, "index_name").Text)
 		}
 	}
 	return live, nil
@@ -93,9 +93,9 @@ func (live liveNames) checkConflicts(creates [][][]byte, replace bool) error {
 	return nil
 }
 
-// spare removes the aliases that are already in use from an FT.CREATE command. It returns nil if the index name itself
-// is in use.
-func (live liveNames) spare(create [][]byte) [][]byte {
+// withoutTaken removes the aliases that are already in use from an FT.CREATE command. It returns nil if the index name
+// itself is in use.
+func (live liveNames) withoutTaken(create [][]byte) [][]byte {
 	if live[string(create[1])] != "" {
 		return nil
 	}

@@ -33,7 +33,7 @@ type lane struct {
 	shard int
 
 	mu      sync.Mutex
-	moved   sync.Cond // wakes the goroutines that wait for the following fields to change
+	changed sync.Cond // wakes the goroutines that wait for the following fields to change
 	next    []laneJob // commands not yet sent
 	out     []byte    // the encoded commands in next
 	db      int       // database that next leaves selected, or -1 for none
@@ -80,7 +80,7 @@ func (m *importing) dialLeader(shard int) (*outbound.RedisConn, error) {
 // newLane returns a new lane for a shard.
 func (m *importing) newLane(shard int) *lane {
 	l := &lane{m: m, shard: shard, db: -1}
-	l.moved.L = &l.mu
+	l.changed.L = &l.mu
 	return l
 }
 
@@ -93,7 +93,7 @@ func (l *lane) change(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f()
-	l.moved.Broadcast()
+	l.changed.Broadcast()
 }
 
 // put queues job with args as its command. It blocks while the queue is full.
@@ -116,7 +116,7 @@ func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for !l.ended && l.exceeds(len(l.next), len(l.out)) {
-		l.moved.Wait()
+		l.changed.Wait()
 	}
 	if l.ended {
 		return nil, context.Canceled
@@ -127,7 +127,7 @@ func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	job.queued, l.wide = l.m.srv.Node.Now(), job.wide
 	l.enqueue(job, args)
 	if l.sendable() {
-		l.moved.Broadcast()
+		l.changed.Broadcast()
 	}
 	return nil, nil
 }
@@ -173,7 +173,7 @@ func (l *lane) run() {
 		_ = c.Close()
 		l.mu.Lock()
 		for !l.lost {
-			l.moved.Wait()
+			l.changed.Wait()
 		}
 		l.lost = false
 		ended := l.ended
@@ -215,11 +215,11 @@ func (l *lane) write(c *outbound.RedisConn) {
 			if len(l.sent) == 0 {
 				return
 			}
-			l.moved.Wait()
+			l.changed.Wait()
 			continue
 		case len(out) > 0:
 		case !l.sendable():
-			l.moved.Wait()
+			l.changed.Wait()
 			continue
 		default:
 			l.sent = append(l.sent, l.next...)
@@ -227,7 +227,7 @@ func (l *lane) write(c *outbound.RedisConn) {
 			out = l.out   // the jobs keep referring to this buffer
 			clear(l.next) // otherwise the old jobs would keep their buffers alive
 			l.next, l.out, l.db = l.next[:0], nil, -1
-			l.moved.Broadcast()
+			l.changed.Broadcast()
 		}
 		l.mu.Unlock()
 		_, err := c.Write(out)
@@ -296,7 +296,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 		l.sentBytes -= len(job.command)
 		l.sent, l.refused = l.sent[1:], again
 		if len(l.sent) == 0 || l.sendable() {
-			l.moved.Broadcast()
+			l.changed.Broadcast()
 		}
 		l.mu.Unlock()
 		if len(c.In) == 0 { // wake the waiter only after the last buffered reply
@@ -323,9 +323,9 @@ func (l *lane) oldest() (offset int64, ok bool) {
 	return offset, ok
 }
 
-// keptArgument is the length to which putParts truncates the arguments that it keeps for importing.replied, which needs
-// only keys, options and expiration times.
-const keptArgument = 64
+// maxKeptArgument is the length to which putParts truncates the arguments that it keeps for importing.replied, which
+// needs only keys, options and expiration times.
+const maxKeptArgument = 64
 
 // noEffect is the standsFor value for all parts but the last. Their results can be ignored, because if one fails, so
 // does the command that joins them.
@@ -335,7 +335,7 @@ var noEffect = resp.AppendCommandString(nil, "PING")
 func (l *lane) putParts(job laneJob, args [][]byte, parts [][][]byte) error {
 	short := append([][]byte{}, args...)
 	for i := 2; i < len(short); i++ {
-		short[i] = short[i][:min(len(short[i]), keptArgument)]
+		short[i] = short[i][:min(len(short[i]), maxKeptArgument)]
 	}
 	for i, part := range parts {
 		if job.standsFor = noEffect; i == len(parts)-1 {

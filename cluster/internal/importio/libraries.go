@@ -26,6 +26,6 @@ func (m *importing) repeatsLibraryChange(job *laneJob, errText string) bool {
 	libraries, err := c.Ask("FUNCTION", "LIST", "WITHCODE", "LIBRARYNAME", exists[1])
 	args := job.args()
 	return err == nil && slices.ContainsFunc(libraries.List, func(library resp.Value) bool {
-		return bytes.Equal(fact(library, "library_code").Text, args[len(args)-1])
+		return bytes.Equal(infoField(library, "library_code").Text, args[len(args)-1])
 	})
 }

@@ -54,7 +54,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	}
 	_ = m.waitIdleUntil(time.Now().Add(undoTimeout)) // so that no in-flight write lands after the deletions
 	m.fail(err)
-	err = clause{err}
+	err = unpunctuated{err}
 	switch {
 	case how == Replace && errors.Is(err, errDefinitions):
 		return done, fmt.Errorf("%w. Indexes that were being replaced may be lost", err)
@@ -77,11 +77,11 @@ var errRestored = errors.New("the keys are restored")
 
 var errDefinitions = fmt.Errorf("%w, but not all functions or indexes", errRestored)
 
-// clause wraps an error and strips its trailing period, which some replies have, so that more text can follow.
-type clause struct{ error }
+// unpunctuated wraps an error and strips its trailing period, which some replies have, so that more text can follow.
+type unpunctuated struct{ error }
 
-func (c clause) Error() string { return strings.TrimSuffix(c.error.Error(), ".") }
-func (c clause) Unwrap() error { return c.error }
+func (c unpunctuated) Error() string { return strings.TrimSuffix(c.error.Error(), ".") }
+func (c unpunctuated) Unwrap() error { return c.error }
 
 func (s *Server) newRestore(how Existing) (*importing, error) {
 	m, err := s.newImport(importer.Source{Replace: how == Replace}, &outbound.RedisServer{Address: "a backup"}, importChecks)

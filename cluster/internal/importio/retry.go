@@ -28,7 +28,7 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 			return errors.New("the restore was interrupted")
 		case err != nil:
 			return err
-		case len(failed) == 0 && (m.retryKeys == nil || whole || !m.lacksKeys(dump)):
+		case len(failed) == 0 && (m.retryKeys == nil || whole || !m.mayLackKeys(dump)):
 			return nil
 		case len(failed) == 0:
 			m.srv.Log.Warn("restarting the restore, because a node failure lost some of its keys")
@@ -61,9 +61,9 @@ func (m *importing) takeFailed() (failed map[importer.Key]bool, last string) {
 	return failed, m.plan.LastError()
 }
 
-// lacksKeys reports whether the servers may have fewer keys than the dump, as happens when an in-memory cluster
+// mayLackKeys reports whether the servers may have fewer keys than the dump, as happens when an in-memory cluster
 // restarts.
-func (m *importing) lacksKeys(dump *io.SectionReader) bool {
+func (m *importing) mayLackKeys(dump *io.SectionReader) bool {
 	here, _ := m.askTargetStats() // keys on a server that does not answer count as missing
 	keys, err := m.liveKeys(dump, nil)
 	return err != nil || here.keys.All < keys

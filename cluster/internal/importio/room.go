@@ -85,7 +85,7 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 	if !m.source.Replace && m.skips == nil {
 		return nil
 	}
-	var ended error
+	var putErr error
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
 		servers, offset, bytes := demands.of(e.Key), e.Offset, minBytes(in, &e)
 		count := func(old int64, errText string) {
@@ -101,18 +101,18 @@ func (m *importing) countExisting(dump *io.SectionReader, demands *demands) erro
 			}
 		}
 		args := usageCommand(e.Key)
-		ended = cmp.Or(ended, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.dumpOffset, result: count}, args))
+		putErr = cmp.Or(putErr, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.dumpOffset, result: count}, args))
 	})
-	return cmp.Or(err, ended, m.waitIdle())
+	return cmp.Or(err, putErr, m.waitIdle())
 }
 
 // checkDemand returns an error if a demand clearly exceeds the free memory of a server that does not evict.
 func (m *importing) checkDemand(dump *io.SectionReader, d *demand, r room) error {
 	// Allow 1/16 of maxmemory as slack, because clients, indexes and expiring keys may free some memory during the
 	// load.
-	const doubtShare = 16
+	const slackShare = 16
 	available := min(r.limit, r.free+d.freed)
-	need, limit := d.bytes, min(r.limit, available+r.limit/doubtShare)
+	need, limit := d.bytes, min(r.limit, available+r.limit/slackShare)
 	if need > limit && r.compresses {
 		var err error
 		if need, err = m.minCompressed(dump, d, r.limit); err != nil {
@@ -131,13 +131,13 @@ func (m *importing) minCompressed(dump *io.SectionReader, d *demand, limit int64
 	const sampleShare = 16 // the sample may use 1/16 of maxmemory
 	gauge := estimate.NewGauge(limit / sampleShare)
 	slices.Sort(d.kept)
-	var damage error
+	var addErr error
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
 		if _, kept := slices.BinarySearch(d.kept, e.Offset); !kept && d.has(e.Key) {
-			damage = cmp.Or(damage, gauge.Add(in, &e))
+			addErr = cmp.Or(addErr, gauge.Add(in, &e))
 		}
 	})
-	if err := cmp.Or(err, damage); err != nil {
+	if err := cmp.Or(err, addErr); err != nil {
 		return 0, err
 	}
 	return gauge.MinCompressed()

@@ -10,7 +10,7 @@ import (
 
 const (
 	spoolFileBytes = 256 << 20 // size at which a Spool starts a new file, so that old ones can be deleted
-	keptSpool      = 64 << 20  // disk space that an empty Spool may keep
+	maxIdleSpool   = 64 << 20  // disk space that an empty Spool may keep
 )
 
 var errSpool = errors.New("dir has no room for more: free some space, or choose a time with fewer writes")
@@ -125,7 +125,7 @@ func (s *Spool) Read(b []byte) (int, error) {
 	s.waiting -= int64(n)
 	switch {
 	case f.read < f.written:
-	case len(s.files) > 1 || f.written > keptSpool:
+	case len(s.files) > 1 || f.written > maxIdleSpool:
 		f.Remove()
 		s.files = s.files[1:]
 	default:

@@ -7,8 +7,8 @@ import "bytes"
 // independent, so each shard loads them over several lanes, called stripes, whose batches share log entries. An
 // import's replication stream must stay in order, so it uses only the first stripe.
 const (
-	maxStripes  = 24 // per shard
-	enoughLanes = 48 // total to divide among the shards, because shards on one node share fsyncs
+	maxStripes = 24 // per shard
+	laneBudget = 48 // total to divide among the shards, because shards on one node share fsyncs
 )
 
 func (m *importing) openLanes() {
@@ -17,7 +17,7 @@ func (m *importing) openLanes() {
 	m.stripes = 1
 	if n := m.srv.Node; n.Clustered() {
 		const share = 16 // the stripes use at most 1/16 of maxclients
-		lanes := min(enoughLanes, int(n.Config().MaxClients)/share)
+		lanes := min(laneBudget, int(n.Config().MaxClients)/share)
 		m.stripes = max(1, min(maxStripes, lanes/len(n.RoutedLayout().Present())))
 	}
 	for i := range m.stripes * m.target.Lanes() {
