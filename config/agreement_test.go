@@ -52,7 +52,7 @@ func TestEachOptionOfAnOriginIsCompared(t *testing.T) {
 		differs := false
 		for _, value := range []string{"7", "7s", "7mb", "yes", "through", "hash", "a://b"} {
 			var o Origin
-			differs = differs || set(&o, value) == "" && meaningOf(&o) != meaningOf(new(Origin))
+			differs = differs || set(&o, value) == "" && canonicalOrigin(&o) != canonicalOrigin(new(Origin))
 		}
 		assert.True(t, differs, "meaningOf lacks the option %s", name)
 	}

@@ -14,7 +14,7 @@ import (
 
 const fileComesFirst = "pass the configuration file as the first argument, as in: duva /etc/duva/duva.conf"
 
-// familiarFlags maps the flags of other programs to those of Duva. See also otherWords.
+// familiarFlags maps the flags of other programs to those of Duva. See also guardSynonyms.
 var familiarFlags = map[string]string{
 	"p": "port", "a": "requirepass", "m": "maxmemory", "memory": "maxmemory", "data": "dir", "data-dir": "dir",
 	"datadir": "dir", "listen": "bind", "address": "bind", "peers": "join", "password-file": passwordFile,
@@ -36,7 +36,7 @@ func flagHint(name string) string {
 			meant = flag.name
 		}
 	}
-	for _, known := range []map[string]string{otherWords, familiarFlags} {
+	for _, known := range []map[string]string{guardSynonyms, familiarFlags} {
 		if known[name] != "" {
 			meant = known[name]
 		}

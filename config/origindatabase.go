@@ -115,12 +115,13 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 
 // check verifies that the columns match the pattern's wildcards or the query's parameters. It returns what was
 // expected, or "".
-func (d Dependency) check(stars int) (want string) {
+func (d Dependency) check(wildcards int) (want string) {
 	switch {
 	case d.Columns == nil:
 		return ""
-	case d.Query == "" || stars == 0:
-		return wanted(len(d.Columns) == stars, fmt.Sprintf("as many columns as the pattern has wildcards (%d)", stars))
+	case d.Query == "" || wildcards == 0:
+		return wanted(len(d.Columns) == wildcards,
+			fmt.Sprintf("as many columns as the pattern has wildcards (%d)", wildcards))
 	}
 	used := parameterForm.FindAllString(d.Query, -1)
 	for i, column := range d.Columns {

@@ -77,12 +77,12 @@ func (l *loader) warnOfOrigins() {
 		for _, warning := range o.urlWarnings {
 			l.warn("origin %s: %s", o.Pattern, warning)
 		}
-		stars := strings.Count(o.Pattern, "*")
+		wildcards := strings.Count(o.Pattern, "*")
 		// Each statement takes one parameter per wildcard. The set statement also takes a value and a deadline.
 		for _, s := range []struct {
 			option, sql string
 			parameters  int
-		}{{"get", o.Get, stars}, {"set", o.Set, stars + 2}, {"del", o.Del, stars}} {
+		}{{"get", o.Get, wildcards}, {"set", o.Set, wildcards + 2}, {"del", o.Del, wildcards}} {
 			if p := o.quotedParameter(s.sql, s.parameters); p != "" {
 				l.warn("origin %s: %s does not use its parameter %s, which appears only in quotes or a comment: write "+
 					"name = %[3]s, not name = '%[3]s'", o.Pattern, s.option, p)

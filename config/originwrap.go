@@ -64,8 +64,8 @@ func (l *fileLine) indent() int { return len(l.text) - len(strings.TrimLeft(l.te
 
 func isOriginOption(name string) bool { return originOptions[strings.ToLower(name)] != nil }
 
-// isTime reports whether a line has only ttl or timeout, which are both origin options and server settings.
-func isTime(words []string) bool {
+// isTTLOrTimeout reports whether a line has only ttl or timeout, which are both origin options and server settings.
+func isTTLOrTimeout(words []string) bool {
 	return len(words) == 2 && isOriginOption(words[0]) && lookup(words[0]) != nil
 }
 
@@ -94,7 +94,7 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 		outdented := next[i].indent() < last.indent()
 		last = &next[i]
 		switch {
-		case isTime(words):
+		case isTTLOrTimeout(words):
 			if marked && !amongSettings && (!outdented || timeProblem(words) == "") {
 				more = append(more, last)
 			} else {
@@ -129,13 +129,13 @@ func (l *fileLine) absorb(more []*fileLine) {
 	l.wrap.times = map[int]*skippedLine{}
 	for _, m := range more {
 		option := m.words()
-		if isTime(option) && canonical(option[0]) == "ttl" {
+		if isTTLOrTimeout(option) && canonical(option[0]) == "ttl" {
 			l.wrap.ttl, l.wrap.ttlLine = option[1], m.number
 		}
 		switch {
 		case refused[m] == "":
 			m.text = ""
-		case isTime(option):
+		case isTTLOrTimeout(option):
 			l.wrap.times[m.number] = &skippedLine{words, refused[m]}
 			m.text = garbledMark + strings.TrimSpace(m.text)
 		default:
@@ -149,13 +149,13 @@ const unknownWord = "its first word is neither an origin option nor a setting"
 
 // joinLines returns an origin's words including its continuation lines, and the problem with each line that it skipped.
 // If hasLog is false, it also skips lines that need a write-ahead log.
-func joinLines(first []string, more []*fileLine, logged bool) (words []string, refused map[*fileLine]string) {
+func joinLines(first []string, more []*fileLine, hasLog bool) (words []string, refused map[*fileLine]string) {
 	problem := func(words []string) string {
 		origins, err := parseOrigins(words)
 		if err != nil {
 			return err.Error()
 		}
-		if !logged && slices.ContainsFunc(origins.([]Origin), func(o Origin) bool { return o.Behind }) {
+		if !hasLog && slices.ContainsFunc(origins.([]Origin), func(o Origin) bool { return o.Behind }) {
 			return needsLog
 		}
 		return ""
@@ -164,7 +164,7 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 	var options []*fileLine
 	for _, m := range more {
 		switch line := m.words(); {
-		case isTime(line) && timeProblem(line) != "":
+		case isTTLOrTimeout(line) && timeProblem(line) != "":
 			refused[m] = timeProblem(line)
 		case continuesOrigin(line[0]):
 			words, options = append(words, line...), append(options, m)

@@ -33,7 +33,7 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	file := a.words[0]
 	text, err := readFile(file)
 	if err != nil {
-		l.faults = append(l.faults, unreadSecret(s, a, err))
+		l.faults = append(l.faults, secretFileFault(s, a, err))
 		return a, false
 	}
 	password, err := passwordIn(text)
@@ -49,10 +49,10 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	return a, true
 }
 
-// unreadSecret returns the Fault for a secret file that cannot be read. The operator may have given the secret instead
-// of a path, so the path is shown only after a permission error, or if it is an absolute path from an environment
-// variable. In a configuration file, relative-to could have turned a secret into an absolute path.
-func unreadSecret(s *Setting, a assignment, err error) Fault {
+// secretFileFault returns the Fault for a secret file that cannot be read. The operator may have given the secret
+// instead of a path, so the path is shown only after a permission error, or if it is an absolute path from an
+// environment variable. In a configuration file, relative-to could have turned a secret into an absolute path.
+func secretFileFault(s *Setting, a assignment, err error) Fault {
 	const problem = "cannot read the file: "
 	file := a.words[0]
 	if errors.Is(err, fs.ErrPermission) || strings.HasPrefix(a.source, "DUVA_") && strings.HasPrefix(file, "/") {

@@ -7,7 +7,7 @@ import (
 
 // ignoredProtections maps unsupported Redis settings that protect data to the consequence of ignoring them. These
 // settings must not prevent startup, because servers from earlier releases run with them.
-var unkept = map[string]string{
+var ignoredProtections = map[string]string{
 	"cluster-replica-no-failover": "any voting replica can become the leader: remove this setting",
 	"import-mode":                 "keys still expire and are evicted: remove this setting, and use IMPORT",
 }

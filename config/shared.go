@@ -60,7 +60,7 @@ func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 		case s.Kind == Lines && text != "": // origins may be long, so use a checksum
 			sum := fnv.New32a()
 			for j := range c.Origins {
-				fmt.Fprintln(sum, meaningOf(&c.Origins[j]))
+				fmt.Fprintln(sum, canonicalOrigin(&c.Origins[j]))
 			}
 			text = fmt.Sprintf("a list with the checksum %08x", sum.Sum32())
 		case s.Name == "backup-to" && schemePattern.MatchString(text):
@@ -73,9 +73,9 @@ func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 	return values
 }
 
-// meaningOf returns a canonical string for an origin, without secrets. Nodes running different releases compare it, so
-// a new option may change it only when that option is set.
-func meaningOf(o *Origin) string {
+// canonicalOrigin returns a canonical string for an origin, without secrets. Nodes running different releases compare
+// it, so a new option may change it only when that option is set.
+func canonicalOrigin(o *Origin) string {
 	texts := []string{o.Pattern, comparedURL(o.URL), comparedURL(o.FollowURL), o.Table, o.Get, o.As, o.Set, o.Del,
 		o.Expires}
 	var headers, depends []string
@@ -94,17 +94,18 @@ func meaningOf(o *Origin) string {
 			int64(o.Timeout), int64(o.Connections)})
 }
 
-// ownParameter matches the names of URL parameters whose values may be secret or specific to one node.
-var ownParameter = regexp.MustCompile(`(?i)key|token|secret|pass|pw|auth|sig|cred|code|session|jwt|app_?id|` +
+// privateParameter matches the names of URL parameters whose values may be secret or specific to one node.
+var privateParameter = regexp.MustCompile(`(?i)key|token|secret|pass|pw|auth|sig|cred|code|session|jwt|app_?id|` +
 	`^ssl|application_name`)
 
 // comparedURL normalizes a URL for comparison. It removes the password and the values of parameters that match
-// ownParameter, and sorts the parameters.
+// privateParameter, and sorts the parameters.
 func comparedURL(address string) string {
 	place, query, _ := strings.Cut(address, "?")
 	parameters := strings.Split(query, "&")
 	for i, p := range parameters {
-		if name, _, named := strings.Cut(p, "="); !named || ownParameter.MatchString(name) || strings.Contains(p, "@") {
+		if name, _, named := strings.Cut(p, "="); !named || privateParameter.MatchString(name) ||
+			strings.Contains(p, "@") {
 			parameters[i] = withoutSecrets("://?" + p)
 		}
 	}

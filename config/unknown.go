@@ -14,8 +14,8 @@ var guards = strings.Fields(`requirepass user aclfile acl-pubsub-default include
 	tls-port tls-cluster tls-auth-clients tls-cert-file tls-key-file tls-ca-cert-file tls-protocols tls-ciphers
 	tls-auth-clients-user tls-replication`)
 
-// otherWords maps other programs' names for a guard to Duva's name for it.
-var otherWords = map[string]string{
+// guardSynonyms maps other programs' names for a guard to Duva's name for it.
+var guardSynonyms = map[string]string{
 	"password": "requirepass", "pass": "requirepass", "passwd": "requirepass", "auth": "requirepass", "acl": "aclfile",
 	"secret": "cluster-secret-file", "cluster-secret": "cluster-secret-file", "tls": "tls-port", "ssl": "tls-port",
 }
@@ -56,7 +56,7 @@ func meantGuard(a assignment) string {
 			}
 		}
 	}
-	return otherWords[name]
+	return guardSynonyms[name]
 }
 
 // unknownInFile skips an unknown setting with a warning, so that a file from a newer Redis works unchanged. It rejects
@@ -110,7 +110,7 @@ func (l *loader) skipForeign(a assignment) bool {
 		l.warn("ignoring loadmodule (%s): Duva cannot load modules, so %s will not work", a.source, missing)
 	case err != nil && f.promises:
 		const unsupported = "Duva does not support this Redis feature; remove the setting"
-		l.warn("ignoring %s (%s): %s", name, a.source, cmp.Or(unkept[f.Name], unsupported))
+		l.warn("ignoring %s (%s): %s", name, a.source, cmp.Or(ignoredProtections[f.Name], unsupported))
 	case err != nil || !f.isStock(l.config):
 		l.idle = append(l.idle, name)
 	}
@@ -184,7 +184,7 @@ func (l *loader) refuseOtherWords() {
 	for _, a := range l.skipped {
 		name, inFile := strings.CutSuffix(a.name, "-file")
 		meant := ""
-		switch guard := otherWords[name]; {
+		switch guard := guardSynonyms[name]; {
 		case a.words[0] == "":
 		case guard == "requirepass" && !l.config.namesPassword() && inFile:
 			meant = "DUVA_REQUIREPASS_FILE"

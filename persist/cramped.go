@@ -34,7 +34,7 @@ func (s *scan) makeRoom() error {
 			continue
 		}
 		kept = append(kept, seg)
-		if err := s.cutOff(seg, max(wholeBlocks(used[seg]), blockBytes)); err != nil {
+		if err := s.truncateSegment(seg, max(wholeBlocks(used[seg]), blockBytes)); err != nil {
 			return err
 		}
 	}
@@ -44,7 +44,7 @@ func (s *scan) makeRoom() error {
 
 // truncateSegment truncates seg to size. If the superblock records the size of seg, it is updated first, because
 // otherwise the next startup would mistake the shorter file for corruption.
-func (s *scan) cutOff(seg *segment, size int64) error {
+func (s *scan) truncateSegment(seg *segment, size int64) error {
 	l := s.l
 	if size >= seg.size || l.superFile == nil {
 		return nil

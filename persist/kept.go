@@ -39,10 +39,10 @@ type keeping struct {
 	changed bool             // the list on disk is out of date
 	stored  bool             // there may be a list on disk
 
-	limit   int64          // argument of the last call to Measure
-	yielded int64          // time of the last Keep whose files were deleted to free space, or 0
-	data    func() int64   // see ObserveKept; may be nil
-	report  func(at int64) // see ObserveKept; may be nil
+	limit         int64          // argument of the last call to Measure
+	releasedEarly int64          // time of the last Keep whose files were deleted to free space, or 0
+	data          func() int64   // see ObserveKept; may be nil
+	report        func(at int64) // see ObserveKept; may be nil
 }
 
 // ObserveKept registers two callbacks for the release of kept files.
@@ -54,17 +54,17 @@ type keeping struct {
 // for example during Open, ObserveKept calls it immediately.
 func (l *Log) ObserveKept(data func() int64, report func(at int64)) {
 	l.kept.data, l.kept.report = data, report
-	if l.kept.yielded != 0 {
-		report(l.kept.yielded)
+	if l.kept.releasedEarly != 0 {
+		report(l.kept.releasedEarly)
 	}
 }
 
-// noteYield records and reports that the files of Keep(at) were deleted to free space.
-func (k *keeping) noteYield(at int64) {
-	if at != k.yielded && k.report != nil {
+// noteEarlyRelease records and reports that the files of Keep(at) were deleted to free space.
+func (k *keeping) noteEarlyRelease(at int64) {
+	if at != k.releasedEarly && k.report != nil {
 		k.report(at)
 	}
-	k.yielded = at
+	k.releasedEarly = at
 }
 
 // Keep retains the current snapshots and the entries after them until Release is called or writes need the space. at is
@@ -124,7 +124,7 @@ func (l *Log) remove(name string, size int64) error {
 		return l.disk.Remove(name)
 	}
 	if !l.storeKept() || l.disk.Rename(name, name+keptSuffix) != nil { // either can fail on a full disk
-		l.kept.noteYield(at)
+		l.kept.noteEarlyRelease(at)
 		return l.disk.Remove(name)
 	}
 	l.kept.bytes[name] = size
@@ -181,7 +181,7 @@ func (l *Log) openKept(release bool) error {
 	l.kept = readKept(l.disk)
 	if release {
 		if len(l.kept.bytes) > 0 {
-			l.kept.noteYield(slices.Max(slices.Collect(maps.Values(l.kept.since))))
+			l.kept.noteEarlyRelease(slices.Max(slices.Collect(maps.Values(l.kept.since))))
 		}
 		_ = l.Release(math.MaxInt64) // the loop below and sweepAll retry any failed deletion
 	}

@@ -85,7 +85,7 @@ func (l *Log) Measure(limit int64) {
 		_ = l.Release(released) // a file that cannot be deleted now is deleted at the next startup
 	}
 	if released != 0 {
-		l.kept.noteYield(released)
+		l.kept.noteEarlyRelease(released)
 	}
 }
 
@@ -104,13 +104,13 @@ func (l *Log) measure(limit int64) {
 	segments, snapshots := l.Bytes(), l.snapshots().all
 	if free < 8*(leanBytes+2*snapshots) { // with ample space, skip the slow listing that counts unfinished files
 		// Count kept snapshots as space for segments, because they can be released to make room for a large entry.
-		yielding := l.kept.size("snap/")
-		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
+		releasable := l.kept.size("snap/")
+		segments, snapshots = l.sizeOfDir("log")+releasable, l.sizeOfDir("snap")-releasable
 	}
 	total := min(l.space.total, free+segments+snapshots)
-	l.space = space{total, segments + max(0, free-l.spare()), l.baseLength(total), l.space.capacity}
-	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
-		p.shorten(p.size - l.spare()) // free a few blocks for the snapshots that follow a FLUSHALL
+	l.space = space{total, segments + max(0, free-l.snapshotMargin()), l.baseLength(total), l.space.capacity}
+	if p := l.prepared; p != nil && free < l.snapshotMargin() && p.size >= l.reserve()*3/2+l.snapshotMargin() {
+		p.shorten(p.size - l.snapshotMargin()) // free a few blocks for the snapshots that follow a FLUSHALL
 	}
 }
 
@@ -266,7 +266,7 @@ func (l *Log) segmentBytes() int64 {
 
 // snapshotMargin returns the disk space that segments leave free, so that the small snapshots of emptied shards can be
 // written even on a full disk.
-func (l *Log) spare() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
+func (l *Log) snapshotMargin() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
 
 // reserve returns the segment space that ordinary entries may not use. It is set aside for startup, the elections that
 // follow, and entries that empty the shards. The latter may use nearly all of it, because they end the shortage.

@@ -3,9 +3,9 @@ package crc
 import "encoding/binary"
 
 const (
-	blockBytes = 64
-	foldedFrom = 4 * blockBytes // table lookup is faster for shorter inputs
-	stepBytes  = 1 << 20        // maximum bytes per call to fold, which the scheduler cannot preempt
+	blockBytes   = 64
+	minFoldBytes = 4 * blockBytes // table lookup is faster for shorter inputs
+	stepBytes    = 1 << 20        // maximum bytes per call to fold, which the scheduler cannot preempt
 )
 
 // Table holds the precomputed constants for one polynomial.
@@ -37,7 +37,7 @@ func NewTable(polynomial uint64) *Table {
 
 // Update adds p to a checksum.
 func (t *Table) Update(crc uint64, p []byte) uint64 {
-	for canFold && len(p) >= foldedFrom {
+	for canFold && len(p) >= minFoldBytes {
 		block, n := [blockBytes]byte(p), min(len(p), stepBytes)/blockBytes*blockBytes
 		binary.LittleEndian.PutUint64(block[:], binary.LittleEndian.Uint64(p)^crc)
 		fold(&block, &t.factors, p[blockBytes:n])

@@ -20,7 +20,7 @@ func TestChecksumsEqualThoseOfTheStandardLibrary(t *testing.T) {
 			require.Equal(t, want, ours.Update(crc, p), "%d bytes", len(p))
 			require.Equal(t, want, ours.lookUp(crc, p), "%d bytes", len(p))
 		}
-		for n := range 3 * foldedFrom {
+		for n := range 3 * minFoldBytes {
 			check(data[n%17:][:n])
 		}
 		check(data)
