@@ -14,7 +14,7 @@ import (
 
 const (
 	scalePause   = 500 * time.Millisecond // delay between steps
-	scaleTimeout = 30 * time.Second       // Scale gives up if its steps fail for this long
+	scaleTimeout = 30 * time.Second       // Scale gives up after this long of errors other than scale.ErrMoving
 	scaleLimit   = time.Hour              // Scale gives up after this time even if replicas are still moving
 )
 
