@@ -7,7 +7,8 @@
 //	}
 //
 // A job drains the members that are not in the list, waits until their replicas have moved, and forgets them. In a
-// replicated cluster it also sets the replication factor, so that each listed node has all keys.
+// replicated cluster it also sets the replication factor, so that each listed node has all keys, up to
+// topology.MaxFactor nodes.
 //
 // # Design
 //

@@ -20,8 +20,10 @@ type Job struct {
 	// Ask runs a command on a node and returns the reply as a string. An error reply is returned as an error.
 	Ask func(address string, command ...string) (string, error)
 
-	planned    [][]string // the commands of the last plan that the cluster accepted
-	forgetting string     // ID of a node that is no longer a member, but whose vote may still be needed
+	planned [][]string // the commands of the last plan that the cluster accepted
+	// forgetting is the ID in the last CLUSTER FORGET. Step repeats that command even if the node is no longer a
+	// member, because its vote may still be needed.
+	forgetting string
 }
 
 // Step makes as much progress as is currently possible. It returns nil once the unlisted nodes may be stopped, and
