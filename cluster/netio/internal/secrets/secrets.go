@@ -27,7 +27,8 @@ type Known struct {
 	Later    [][]byte // secrets read since then, newest last; nil while the file contains First
 }
 
-// Read reads the files again and returns the updated values. A missing, empty or malformed file changes nothing.
+// Read reads the files again and returns the updated values. It ignores a missing or empty file, and an invalid
+// password. It also ignores the secret file if there was no secret at startup.
 func (k Known) Read(cfg *config.Config) Known {
 	password, err := cfg.ReadPassword(ReadRegular)
 	if err == nil {
