@@ -12,12 +12,12 @@ const Linger = Sleep + 1
 // Deprecated: A loop never lingers.
 const LingerTime = time.Millisecond
 
-// Heard reports a turn that had only peer or disk events.
+// Heard does nothing. Callers used it to record a turn that had only peer or disk events.
 //
 // Deprecated: Such turns do not change the pace.
 func (p *Pace) Heard(time.Duration) {}
 
-// Lingered reports that the loop has lingered.
+// Lingered is the same as Slept.
 //
 // Deprecated: Use Slept.
 func (p *Pace) Lingered(from, to time.Duration) { p.Slept(from, to) }
