@@ -14,7 +14,7 @@ import (
 // round (the commands that a session runs together) or a transaction.
 type audit struct {
 	next    *cache.Command    // the command that admit is processing, or nil
-	at      int               // index that the call for next will have in the round
+	at      int               // index in the round that this command's call will have
 	records []auditlog.Record // finished records, which TakeAudit returns
 	open    []openCall        // accepted commands that have no result yet, in order
 }
@@ -42,7 +42,8 @@ func (s *Session) TakeAudit(r *Round) (records []auditlog.Record) {
 	records, a.records = a.records, nil
 	for ; len(a.open) > 0; a.open = a.open[1:] {
 		c := a.open[0]
-		if r.exec.on && c.at >= len(r.calls) { // the transaction ended with an error or a null reply
+		// The transaction did not run, so EXEC replied with an error, or with null because of WATCH.
+		if r.exec.on && c.at >= len(r.calls) {
 			c.Error = cmp.Or(r.errorCode(r.exec.header), "WATCH")
 		} else if c.at < r.counted {
 			c.Error = r.errorCode(c.at)
@@ -69,8 +70,8 @@ func (r *Round) errorCode(at int) string {
 	return string(reply.Code(c.From))
 }
 
-// audits reports whether this session records cmd in the audit log. A forwarded command is not recorded, because the
-// client's node has already done so.
+// audits reports whether this session records cmd in the audit log. It does not record the parts of a divided command,
+// or a forwarded command, which the client's node has already recorded.
 func (s *Session) audits(cmd *cache.Command) bool {
 	return s.shared.audited[cmd.ID] && s.division == nil && !s.trusted()
 }
@@ -93,7 +94,7 @@ func (s *Session) endAudit(r *Round, args [][]byte, admitted bool) {
 		record := newRecord(s.userName(), s.nextDatabase(), cmd, args)
 		record.Outcome, record.Error = auditlog.Refused, r.errorCode(a.at)
 		a.records = append(a.records, record)
-	case s.multi == nil: // a queued command is recorded at EXEC
+	case s.multi == nil: // inside MULTI, the command is recorded at EXEC instead
 		s.auditAccepted(a.at, s.db, cmd, args)
 	}
 }
@@ -112,7 +113,8 @@ func newRecord(user string, db int, cmd *cache.Command, args [][]byte) auditlog.
 	return auditlog.Record{Kind: kind, DB: db, Command: auditlog.Show(cmd.Name, args)}
 }
 
-// userName returns the name of the client's user, or "" if the client is unauthenticated or is another node.
+// userName returns the name of the client's user, or "" if the client is unauthenticated, another node or the server
+// itself.
 func (s *Session) userName() string {
 	if s.user == nil || s.Locked() {
 		return ""

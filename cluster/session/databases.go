@@ -28,7 +28,7 @@ func (sh *Shared) OneDatabase(to *Routes) bool {
 // node has already checked them, and may have learned of the agreement before this node.
 func (s *Session) oneDatabase(to *Routes) bool { return !s.relay && s.shared.OneDatabase(to) }
 
-// singleDatabase returns the error for a command that would use a database other than 0, or "".
+// singleDatabase returns the error for a MOVE or COPY that would use a database other than 0, or "".
 func (s *Session) singleDatabase(cmd *cache.Command, args [][]byte) string {
 	switch cmd {
 	case s.shared.move:
@@ -65,8 +65,8 @@ func (s *Session) copiesElsewhere(options [][]byte) bool {
 const AllDatabases = -1
 
 // flushedDatabase returns the database that FLUSHALL or FLUSHDB empties in a cluster while db is selected. If the
-// cluster has only database 0, FLUSHDB is treated as FLUSHALL, because earlier releases support no other form of
-// cache.ClearShard.
+// cluster has only database 0 and has never split a shard, FLUSHDB is treated as FLUSHALL, because earlier releases
+// support no other form of cache.ClearShard.
 func flushedDatabase(to *Routes, cmd *cache.Command, db int) int {
 	if cmd.Has(cache.AllDatabases) || to.Databases == 0 && db == 0 && !to.HasSplit() {
 		return AllDatabases

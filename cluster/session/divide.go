@@ -14,10 +14,10 @@ import (
 )
 
 // With --redirect forward, a client talks to a single node, and must never mistake that node's share of a result for
-// the full result. So the session divides (scatter-gathers) any command that concerns all keys, keys in several shards,
-// or all subscribers. It runs the parts one after another as if the client had sent them, each on this node or on its
-// shard's leader, waiting for a leader as usual. The replies to the parts are not sent to the client, but merged into
-// one.
+// the full result. So the session divides (scatter-gathers) commands that concern all keys or all subscribers, and
+// multi-key commands that treat each key independently. It runs the parts one after another as if the client had sent
+// them, each on this node or on its shard's leader, waiting for a leader as usual. The replies to the parts are not
+// sent to the client, but merged into one.
 //
 //	DBSIZE      -> shardsize 0, shardsize 1, ...     the sum
 //	MGET a b c  -> MGET a c, MGET b                  the values in the order of the keys
@@ -27,8 +27,8 @@ import (
 // The parts of a multi-key command are independent, so they share a round, the group of commands that a session runs
 // together (see wave).
 //
-// If a part fails, the command fails with that part's error. If another part may already have written, the error starts
-// with UNKNOWN.
+// If a part fails, the command normally fails with that part's error. If another part may already have written, the
+// error starts with UNKNOWN.
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
@@ -52,7 +52,7 @@ type division struct {
 	routes  *Routes    // the routes that the last part used
 	emitted resp.Reply // scratch buffer for the reply to the current part
 	reply   []byte     // reply bytes collected so far
-	bytes   int64      // total size of the replies to all parts
+	bytes   int64      // total size of the parts' replies; plans that discard replies reset it
 	errText string     // the error that ended the command, or ""
 	changed bool       // a part may have written
 	givenUp bool       // a part timed out waiting for a leader, so later parts do not wait
@@ -103,8 +103,8 @@ func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 	r.sized = len(r.calls) // sizes are reported by the round that replies to the client
 }
 
-// seesWhole reports whether the client treats this node as the entire cluster. Other nodes and the server's own tools
-// address individual nodes instead.
+// seesWhole reports whether the client treats this node as the entire cluster, because the node forwards commands.
+// Other nodes and the server's own tools address individual nodes instead, and so do the parts of a divided command.
 func (s *Session) seesWhole() bool {
 	return s.shared.forwards.Load() && !s.relay && !s.forward && s.division == nil
 }
@@ -112,7 +112,8 @@ func (s *Session) seesWhole() bool {
 // SyncsAllShards reports whether an ORIGIN SYNC without a key also covers the shards that other nodes lead.
 func (s *Session) SyncsAllShards() bool { return s.whole() || s.seesWhole() }
 
-// needsAll reports whether a keyless command involves shards or subscribers on other nodes.
+// needsAll reports whether a keyless command must be divided to reach shards or subscribers on other nodes. It is
+// true for SCAN whenever there are peers, and never for SWAPDB.
 func needsAll(to *Routes, cmd *cache.Command) bool {
 	if cmd.Has(cache.AllKeys | trait.OnOrigins) {
 		return cmd.Name == "scan" && len(to.Peers) > 0 || !cmd.Has(cache.Swaps) && !to.leadsAll()
@@ -153,8 +154,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	return text == "" && (needsAll(to, cmd) || s.multi == nil && sharesScripts(to, cmd))
 }
 
-// divide starts a divided command. everywhere is the result of divides. It returns false if the round already has other
-// commands.
+// divide starts a divided command. everywhere is false if the command is divided only because it affects search indexes
+// (see dividesForIndexes). divide returns false if the round already has other commands.
 func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere bool) bool {
 	switch {
 	case s.multi != nil:
@@ -283,10 +284,10 @@ func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 }
 
 const (
-	// dividedCopies is the memory needed per byte of a divided reply, which exists in its part's reply, in the merged
-	// reply, and as garbage.
+	// dividedCopies estimates the bytes of memory needed per byte of a divided reply. Each byte is copied from the
+	// part's reply to the merged reply, and also leaves garbage behind.
 	dividedCopies = 4
-	// longDivided is the reply size above which collect checks that the machine has that much memory available.
+	// longDivided is the reply size above which collect checks that there is enough memory for those copies.
 	longDivided = 4 << 20
 )
 
@@ -306,7 +307,8 @@ func (d *division) collect(r *Round) {
 
 // endPart passes the next reply of a completed round to the plan.
 func (s *Session) endPart(r *Round, part *cache.Command) {
-	if r.invoked > 0 && part != nil { // a sweep's script is always alone in its round
+	// Only the client's own script can get ACL denials, and a sweep runs it alone in its round.
+	if r.invoked > 0 && part != nil {
 		r.noteDenials(&r.calls[0])
 	}
 	d := s.division
@@ -331,7 +333,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 			d.scatterPlan = newScatterPlan(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && d.cmd.Has(trait.Barrier) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
-		d.add(reply) // this node lost leadership, so eachLeader starts over
+		d.add(reply) // the leader has changed, so eachLeader starts over
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.errText = partError(reply.Text)
 	default:
@@ -384,8 +386,8 @@ func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
 	return layout.Shard(layout.Slot(args[cmd.KeyAt(args, 0)]))
 }
 
-// hearsAll reports whether the session may subscribe to shard channels in any slot. The leaders then relay the messages
-// to this node.
+// hearsAll reports whether cmd is a pub/sub command other than SPUBLISH that this node runs for shard channels in any
+// slot. The leaders then relay the messages to this node.
 func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 	return cmd.Flags&cache.PubSub != 0 && cmd != s.shared.spublish && s.shared.Spreads(to)
 }

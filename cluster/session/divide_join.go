@@ -14,7 +14,7 @@ import (
 // This file holds the plans for the common divided (scatter-gather) commands; see divide.go. The plans for commands
 // that take a slot are in divide_slots.go.
 
-// newScatterPlan returns the plan for a command that runs in database db. chance is the random seed for RANDOMKEY.
+// newScatterPlan returns the plan for a command that runs in database db. Only RANDOMKEY uses seed.
 func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) scatterPlan {
 	switch cmd.Name {
 	case "dbsize":
@@ -123,8 +123,10 @@ type scanPlan struct {
 	ended bool
 	keys  [][]byte
 	// seen removes duplicate keys within the current shard, whose scan restarts if its leader changes.
-	seen  map[string]bool
-	shard int // the shard that seen covers; after a split, its children repeat some keys
+	seen map[string]bool
+	// shard is the shard that the seen map covers. If it splits, the map is kept for its children, whose scans repeat
+	// some keys.
+	shard int
 }
 
 func (s *scanPlan) next() ([][]byte, string) {
@@ -167,7 +169,7 @@ func (s *scanPlan) join(to *resp.Reply) {
 // multiKeyPlan runs a command such as MGET or DEL once for each shard that has some of its keys.
 type multiKeyPlan struct {
 	layout  *cache.Layout
-	planned cache.Layout // the layout by which places is grouped
+	planned cache.Layout // the layout that was used to group the keys into parts
 	cmd     *cache.Command
 	args    [][]byte
 	places  [][]int // for each part, the indexes of its keys in the original command

@@ -23,7 +23,7 @@ const errLeadersMove = "TRYAGAIN leaders have changed or do not answer, so the c
 // read before and after the command to identify its leader, and the tour restarts if the two differ. If A leads shards
 // 0 and 2, and B leads shard 1, the tour is:
 //
-//	find 0, find 1, find 2, run at A, confirm 0, confirm 2, run at B, confirm 1
+//	find 0, find 1, find 2, run at A, confirm 2, confirm 0, run at B, confirm 1
 //
 // The reads also wait for any election, and a dead node that leads no shard is never contacted. Sending one part per
 // shard would make the reads unnecessary, but ORIGIN FILL would then list the whole origin once per shard.
@@ -88,7 +88,7 @@ func (e *eachLeader) beginTour() {
 	}
 }
 
-// namesWrite reports whether the command takes the ID of a single write, which starts with its shard number. Such a
+// takesWriteID reports whether the command takes the ID of a single write, which starts with its shard number. Such a
 // command fails on any node but the leader, and must not run twice.
 func (e *eachLeader) namesWrite() bool { return e.division.cmd.Has(trait.NamesWrite) }
 

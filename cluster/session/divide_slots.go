@@ -76,7 +76,7 @@ type slotScanPlan struct {
 
 	slot     int // the cursor's slot, or noSlot when the scan is complete
 	position []byte
-	runs     bool // the part has not run yet
+	runs     bool // the part has yet to run; cursor 0 needs no part
 	keys     []resp.Value
 }
 

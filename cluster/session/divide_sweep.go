@@ -10,8 +10,8 @@ import (
 
 // A sweep is a script without KEYS that starts with a scan. It expects to see every key on the server, but each shard
 // has its own log. So the session runs the script once and divides its commands among the shards that FLUSHALL would
-// empty (see script.SingleSweep). At feature level 10, it instead runs the script in each of those shards in turn (see
-// script.Sweep).
+// empty (see script.SingleSweep). At feature level 10, and as a fallback at later levels, it instead runs the script in
+// each of those shards in turn (see script.Sweep).
 
 const errSweepLevel = "TRYAGAIN a node has yet to learn the new level of the cluster: send the script again"
 
@@ -23,7 +23,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 		return nil, nil
 	}
 	queuedBeforeSplit := s.multi != nil && s.whole()
-	outside := s.sharded(to) && !to.Member && s.sweepsAll() // a non-member may not know the feature level
+	// A non-member may not know the cluster's feature level, so it rejects sweeps at any level.
+	outside := s.sharded(to) && !to.Member && s.sweepsAll()
 	if !s.anchors(to) && !queuedBeforeSplit && !outside {
 		return nil, nil
 	}
@@ -34,7 +35,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
 	switch {
 	case queuedBeforeSplit:
-		// Report it here, because the script engine cannot tell that a transaction prevents the sweep.
+		// After a split, a script that scans could not run as a sweep inside a transaction. Record that hazard here,
+		// because the script engine does not know about the transaction.
 		if plan.Scans && plan.Pattern == nil {
 			s.noteHazard(splitcheck.Script, 0)
 		}
@@ -48,8 +50,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	case to.Level < level.Sweeps || (!to.Member || to.Replica) && !s.sweepsAll():
 		return nil, nil
 	case plan.Pattern != nil:
-		// A cluster client sends the script to every master, and does not expect a redirect from masters that do not
-		// own the pattern's hash tag.
+		// Use the pattern's hash tag as the anchor only if that causes no redirect. A cluster client sends the script
+		// to every master, and does not expect a redirect from those that do not own the tag.
 		reaches := s.sweepsAll() || s.multi == nil && to.Keeps(to.Layout.Shard(to.Layout.Slot(plan.Pattern)))
 		if anchored = script.WithAnchor(args, plan.Pattern); reaches && s.allows(cmd, anchored) {
 			return anchored, nil
@@ -58,8 +60,8 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	if cmd.Flags&cache.ReadOnly != 0 {
 		plan.Sweep = nil
 	}
-	// A read-only script does not become a sweep for a cluster client, which sends it to every master itself. Nor does
-	// it for a client with tracking on, because a sweep's dry run cannot track keys.
+	// A read-only script does not become a sweep if a cluster client sends it, because that client visits every master
+	// itself, or if client tracking is on, because a sweep's trial run cannot track keys.
 	reads := p.Row(cmd, script.Shard).Flags&cache.Write == 0
 	plan.Scans = plan.Scans && to.Level >= level.SingleSweeps && p.Refuses(cmd, true) == "" &&
 		(!reads || s.sweepsAll() && s.tracking == 0)
@@ -104,9 +106,9 @@ func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *
 type perShardSweep struct {
 	division *division
 	sweep    *script.Sweep
-	routes   *Routes // routes at the start, which select the slots to cover unless all is set
-	all      bool
-	seesAll  bool // the undivided script would see every key that the client expects
+	routes   *Routes // the routes when the sweep started
+	all      bool    // cover every shard, not just those that FLUSHALL empties under these routes
+	seesAll  bool    // the undivided script would see every key that the client expects
 
 	// pinned, if not nil, is the plan that made a trial run of the script for each shard. It takes over again after a
 	// split.

@@ -8,8 +8,8 @@ import (
 )
 
 // SweepMemory shares a node's memory among its clients' sweeps (scripts that scan the cluster; see divide_sweep.go).
-// Only a limited number of sweeps may be large at once, and each of those holds a permit called a turn. It is safe for
-// concurrent use.
+// Only a limited number of sweeps may be large at once, and each of those holds a permit called a turn. Implementations
+// must be safe for concurrent use.
 type SweepMemory interface {
 	// Book records how many bytes a client's sweep is using. It returns room, the maximum for any sweep, and allowance,
 	// the maximum that this sweep may use without a turn. allowance is 0 if the sweep already holds a turn.
@@ -34,7 +34,7 @@ type singleSweepPlan struct {
 	sweep    *script.SingleSweep // nil while waiting for a turn
 	perShard *perShardSweep      // takes over if the sweep falls back to running per shard
 	bounds   *resp.Bounds        // limits on the client's replies; may be nil
-	failed   bool                // a part returned an error
+	failed   bool                // SingleSweep.Add returned false, so no more parts may be sent
 }
 
 // newSingleSweepPlan returns the plan that runs the script once, with perShard as its fallback.
@@ -118,7 +118,8 @@ func (w *singleSweepPlan) advance() {
 	s.division.booked = true
 	room, allowance := s.shared.Sweeps.Book(s.id, w.sweep.Held())
 	if w.bounds != nil {
-		// The replies to the parts take a quarter of room, so this keeps them within the client's reply limit.
+		// The sweep counts each byte of a reply four times against its memory limit. Capping that limit at twice the
+		// client's reply limit therefore keeps the parts' replies below the reply limit.
 		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room))
 	}
 	w.sweep.Allowance = allowance

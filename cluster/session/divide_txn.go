@@ -12,8 +12,8 @@ import (
 )
 
 // Cache libraries often wrap a batch of commands in a transaction. If all of its keys match spread-keys, and the client
-// is not watching any key, the session divides the transaction by shard. Each part is itself a transaction, so a value
-// is never stored without its TTL:
+// is not watching any key, a node that forwards commands can divide the transaction by shard. Each part is itself a
+// transaction, so a value is never stored without its TTL:
 //
 //	MSET a 1 b 2, EXPIRE a 60, EXPIRE b 60   ->   MSET a 1, EXPIRE a 60   and   MSET b 2, EXPIRE b 60
 //
@@ -45,8 +45,8 @@ func (sh *Shared) divisible(cmd *cache.Command, args [][]byte) bool {
 	return sh.separableOn(cmd, args, sh.divisibleKeys())
 }
 
-// separableOn reports whether all of a command's keys satisfy passes, and each shard can run its share of the command
-// independently.
+// separableOn reports whether all of a command's keys pass the given test, and each shard can run its share of the
+// command independently. It is false for audited commands.
 func (sh *Shared) separableOn(cmd *cache.Command, args [][]byte, passes keyTest) bool {
 	if !sh.Layout.HasSpread() || cmd.Scope != cache.ScopeKeys || sh.audited[cmd.ID] {
 		return false
@@ -80,7 +80,7 @@ func (s *Session) dividesTxn(to *Routes) bool { return s.mayDivideTxn(to) && s.d
 // can be of any type.
 type dividedTxn struct {
 	layout   *cache.Layout
-	planned  cache.Layout // the layout by which parts is grouped
+	planned  cache.Layout // the layout that was used to group the keys into parts
 	commands []txnCommand
 	parts    [][]txnKey // parts without a reply yet, each with its keys in transaction order
 }

@@ -20,7 +20,7 @@ var (
 	readingTxnPart = &cache.Command{Name: "shardexec_ro", Arity: -5, Flags: cache.ReadOnly}
 )
 
-// partRows lists all commands that take a shard number as their first argument.
+// partRows lists the internal commands that take a shard number as their first argument.
 var partRows = slices.Concat(cache.Parts, []*cache.Command{writingTxnPart, readingTxnPart})
 
 var execArgs = argsOf("EXEC")

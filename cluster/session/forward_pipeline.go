@@ -19,8 +19,8 @@ import (
 // A leg's replies are read in chunks, each only after the client has consumed the earlier ones. So a client that does
 // not read costs this node one chunk per leg, and the leader treats the connection like any other slow client.
 //
-// A batch leaves its leg when the leader rejects one of its commands (see chain). The rest of the batch then goes
-// through Session.Reroute, like a batch that a local shard has returned.
+// A batch leaves its leg when the other node rejects one of its commands because it no longer leads the shard (see
+// chain). The rest of the batch then goes through Session.Reroute, like a batch that a local shard has returned.
 
 // keptLegBytes is the largest buffer that a leg keeps for later rounds. A larger one is left to the garbage collector.
 const keptLegBytes = 16 << 10
@@ -43,7 +43,7 @@ type Leg struct {
 // legs tracks which batches of a round run on other nodes.
 type legs struct {
 	all       []*Leg // the spare capacity holds legs from earlier rounds, for reuse
-	byBatch   []*Leg // nil or out of range if the batch is local or has left its leg
+	byBatch   []*Leg // each batch's leg; nil or out of range if the batch is local or has left its leg
 	regrouped []int  // batches created by a shard split that may still get a leg; see NewLeg
 	admitting bool   // the command being admitted is for another node
 }
@@ -85,7 +85,7 @@ func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed u
 	return true
 }
 
-// forwardFrom adds each call from index first onward to its batch's leg.
+// forwardFrom adds each call in r.calls[first:] to its batch's leg.
 func (r *Round) forwardFrom(first int) {
 	for i := first; i < len(r.calls); i++ {
 		if n := r.calls[i].by; n != own {
@@ -243,12 +243,13 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 }
 
 // Spill continues a leg after Resume has returned one of its batches. A long reply is streamed directly to out as it
-// arrives. If starved is true, the caller must append more bytes from the connection to unused, and pass the result to
-// Absorb.
+// arrives. starved means that the leg needs more input. The caller must then read from the connection, append the bytes
+// to the returned slice, and pass the result to Absorb.
 func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 	r := l.round
 	for n, leg := range r.legs.byBatch {
-		if leg == l { // the batch's replies all precede the missing one, so they have been emitted
+		// The replies that this batch holds all precede the awaited one, so they have been emitted.
+		if leg == l {
 			r.recycle(n)
 		}
 	}
@@ -270,9 +271,10 @@ func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 	return l.buffer, !done
 }
 
-// Fail ends a starved leg whose connection has failed. sent is false if the other node cannot have run anything. If the
-// remaining commands are safe to retry, their batches leave the leg. Otherwise the round emits nothing more and Fail
-// returns true. The caller must then disconnect the client, which would mistake a later reply for the missing one.
+// Fail ends a leg whose connection failed while it needed more input. sent is false if the other node cannot have run
+// anything. If the remaining commands are safe to retry, their batches leave the leg. Otherwise the round emits nothing
+// more and Fail returns true. The caller must then disconnect the client, which would mistake a later reply for the
+// missing one.
 func (l *Leg) Fail(sent bool) (lost bool) {
 	r := l.round
 	lost = l.spilling || sent && slices.ContainsFunc(l.calls[l.next:], func(i int) bool {
@@ -305,8 +307,8 @@ const (
 // rejects all later commands for that shard too. Otherwise it could become leader in between, and those commands would
 // overtake the rejected one, which the sender retries.
 //
-// The sender retries all later commands for the shard according to its own layout. So if the sender is unaware of a
-// split, none of them may run, because one child shard could reject a command while the other runs the next.
+// This node also rejects all commands for a shard whose split the sender is unaware of. If one child shard rejected a
+// command and the other ran the next, the sender would retry both, because it sees only one shard.
 type chain struct {
 	left     int   // commands not yet parsed, or -1 if the last command was outside the chain
 	broken   []int // shards for which a command was rejected
@@ -338,8 +340,8 @@ func appendNumber(to []byte, n int) []byte {
 	return resp.AppendBulk(to, strconv.AppendInt(digits[:0], int64(n), 10))
 }
 
-// beginsChain is called for every command from another node. It reports whether the command is chainWord, and updates
-// the chain.
+// beginsChain is called for every command from another node, except pastWord. It reports whether the command is
+// chainWord, and updates the chain.
 func (s *Session) beginsChain(args [][]byte) bool {
 	if len(args) < 2 || string(args[0]) != chainWord {
 		if s.chain != nil {

@@ -23,8 +23,8 @@ import (
 // The leader lets the transactions share a log entry. If it rejects a command because it no longer leads the shard (see
 // chain), the session routes the rest of the round again (see readmit.go).
 //
-// Such a round contains no scripts. The leader may also have to readmit the commands, and a script would then lose the
-// conditions that ForwardArgs added.
+// Such a round contains no scripts, because the leader too may have to readmit the commands. A script would then lose
+// the conditions that ForwardArgs added.
 
 var multiArgs = argsOf("MULTI")
 
@@ -52,7 +52,8 @@ func (l *Leg) answerTxn(i int, reply []byte, spent time.Duration) {
 	if reply != nil {
 		errText = errorIn(reply)
 	}
-	if strings.HasPrefix(errText, errChainBroken) { // a prefix, because XREAD appends its IDs
+	// Compare only the prefix, because the error for XREAD has stream IDs appended.
+	if strings.HasPrefix(errText, errChainBroken) {
 		r.leaveLeg(r.calls[i].by)
 		return
 	}
@@ -94,7 +95,7 @@ func takeExecReply(b *cache.Batch, calls []call, reply []byte) {
 			next, rest = cutReply(rest)
 		}
 	}
-	calls[0].Cmd = nil // the last call counts as EXEC
+	calls[0].Cmd = nil // the statistics count EXEC at the last call, not at the header
 	b.Reply.Vital, b.Ran = false, len(calls)
 }
 

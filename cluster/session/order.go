@@ -12,9 +12,9 @@ import (
 // has one batch for each target (a shard, or a shard actor on a standalone server). Rounds run sequentially, and so do
 // the commands within a batch, so only Spread rounds with several batches need care.
 //
-// In a cluster, there is no ordering across shards, so a round has a single batch unless the client is expected to be
-// aware of shards. The exceptions are reads (see parallel_read.go) and writes to keys that match spread-keys (see
-// joinsSpreadWrites).
+// In a cluster, there is no ordering across shards, so a round covers a single shard unless the client follows
+// redirects or the pipeline-order setting is "shard". The exceptions are the parts of a divided command, reads (see
+// parallel_read.go) and writes to keys that match spread-keys (see joinsSpreadWrites).
 //
 // On a standalone server, the caller that runs the round makes all batches take effect at the same instant. But one
 // batch may pause partway, for long replies or a long command, after other batches have already run later commands. So
@@ -32,7 +32,7 @@ const (
 	lasts                        // not brief: may run for a long time or have a long reply
 	fetches                      // replies with a string value
 	asksFetch                    // like fetches, but only with the GET option
-	unbounded                    // see script.Unbounded
+	unbounded                    // a script whose running time has no bound; see script.Unbounded
 	glances                      // a fast read of a key or the clock, though not necessarily brief
 	unordered                    // the round writes only spread keys, in several shards; see joinsSpreadWrites
 )
@@ -77,8 +77,8 @@ func (s *Session) ordersShards() bool {
 	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load() && s.division == nil
 }
 
-// keepsOrder reports whether a command for target can join the round without breaking pipeline order. If so, it adds
-// the command's traits to the round.
+// keepsOrder reports whether a command for target can join the round without breaking pipeline order. If so, it updates
+// r.traits.
 func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
 	if (cmd.Handler != nil || r.traits&unbounded != 0) && !s.keepsTTLs(r, target, cmd, args) {
 		return false
@@ -114,8 +114,8 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 }
 
 // joinsSpreadWrites reports whether a command may join a round for a different shard, because it and all earlier
-// commands only write spread keys. Any other command waits for the next round, so that a queued job never overtakes the
-// values written before it.
+// commands only write spread keys. Any other command waits for the next round. For example, a push to a job queue must
+// not overtake the values that were written for that job.
 func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte) bool {
 	if !s.shared.byHome.Load() || !s.shared.writesSpreadKeys(cmd, args) {
 		return false
@@ -129,18 +129,21 @@ func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte)
 }
 
 // writesSpreadKeys reports whether a command is a plain write whose keys all match spread-keys. A key that a hash tag
-// keeps in the home shard does not qualify, because it may be a queue.
+// keeps in the home shard does not qualify, because it may be a job queue.
 func (sh *Shared) writesSpreadKeys(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Flags&cache.Write != 0 && !runsScript(cmd) && sh.separableOn(cmd, args, (*cache.Layout).Spreads)
 }
 
-// keepsTTLs is the part of keepsOrder that holds back a command whose TTL could expire while an earlier script is still
-// running on another target. In a cluster, unbounded scripts do not wait for each other, because that would cost one
-// commit per script, and their own running time counts against their TTLs anyway.
+// keepsTTLs is the part of keepsOrder that protects TTLs. It returns false if a command uses the time and the round has
+// an unbounded script on another target, because a TTL that the command sets could expire while the script is still
+// running.
+//
+// In a cluster, one unbounded script does not wait for another. That would cost one commit per script, and a script's
+// own running time counts against its TTLs anyway.
 func (s *Session) keepsTTLs(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
 	lasting := cmd.Handler != nil && script.Unbounded(cmd, args)
 	if r.traits&unbounded != 0 && r.spreadsWith(target) && script.UsesTime(cmd, args) {
-		// With a write-ahead log, the round runs as a single batch anyway.
+		// With a write-ahead log there is no need to wait, because a round that writes runs as a single batch.
 		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !lasting {
 			return false
 		}

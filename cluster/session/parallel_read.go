@@ -18,8 +18,8 @@ import (
 // replied, each reports which of the keys are unchanged since its stamp (see cache/shard_stamp.go).
 //
 // The values of all unchanged keys coexisted at the instant between the waves, so the order in which they were read is
-// unobservable. The client gets the replies up to the first read that failed or may be stale. The remaining reads run
-// again.
+// unobservable. The client gets the replies up to the first read that may be stale, or failed with an error other than
+// WRONGTYPE. The remaining reads run again.
 //
 // To find a sequence of reads, the session admits them to a round, and then takes them back out (see readmit.go)
 // instead of running that round.
@@ -56,7 +56,8 @@ type readShard struct {
 // readsInParallel reports whether a command may be part of a parallelRead. cmd may be nil.
 func (s *Session) readsInParallel(cmd *cache.Command, args [][]byte) bool {
 	if cmd == nil || cmd != s.shared.Table.Lookup(args[0]) || cmd.Sub != nil || !cmd.AllowsArity(len(args)) {
-		return false // this also excludes scripts, and OBJECT, which would observe later reads
+		// This also excludes scripts, and OBJECT, whose reply could reveal that later reads have already run.
+		return false
 	}
 	keys, _ := cmd.CountKeys(args)
 	reads := cmd.Flags&cache.ReadOnly != 0 && s.shared.traits[cmd.ID]&acts == 0 && !cmd.Blocks(args)
@@ -108,7 +109,7 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 	return true
 }
 
-// placeOf returns a shard's index in g.shards. If the shard is new, placeOf adds it, along with a request for its
+// shardIndex returns a shard's index in g.shards. If the shard is new, shardIndex adds it, along with a request for its
 // stamp.
 func (g *parallelRead) placeOf(shard int) int {
 	if i := slices.IndexFunc(g.shards, func(sh readShard) bool { return sh.number == shard }); i >= 0 {
@@ -155,7 +156,8 @@ func (s *Session) emitParallelRead(r *Round, more bool) bool {
 	for i, read := range g.reads {
 		s.readmitted.calls[i].cmd, s.readmitted.calls[i].reply = read.cmd, read.reply
 	}
-	s.division, s.readmitted.parallel = nil, 2*len(g.reads) // keeps wasted reads proportional to useful ones
+	// Limit the next attempt to twice the reads that succeeded, which keeps wasted reads proportional to useful ones.
+	s.division, s.readmitted.parallel = nil, 2*len(g.reads)
 	return false
 }
 
@@ -173,7 +175,8 @@ func (g *parallelRead) addReply(reply []byte) {
 	}
 	value, _, _ := resp.Decode(reply)
 	switch sh := &g.shards[i]; {
-	case g.second && int(value.Int) < len(sh.readers): // an error counts as 0
+	// The reply is the number of leading keys that are unchanged. An error counts as 0.
+	case g.second && int(value.Int) < len(sh.readers):
 		g.truncate(sh.readers[value.Int])
 	case !g.second && value.Kind != resp.KindError:
 		sh.validation = [][]byte{[]byte("shardsame"), number(sh.number)}

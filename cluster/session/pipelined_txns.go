@@ -11,20 +11,21 @@ import (
 // per transaction, and one for each run of commands between transactions. The exported API calls such a round a convoy.
 //
 //	SET a 1   MULTI INCR b INCR c EXEC   GET a GET b   MULTI DEL a EXEC
-//	batch 0   batch 1, whole             batch 2       batch 3, whole
+//	batch 0   batch 1, atomic            batch 2       batch 3, atomic
 //
 // The driver sends only the first batch that has not run. The shard runs it along with as many of the following batches
 // as it can, in order. If the routes change in the meantime, the session readmits the rest (see readmit.go). For shards
 // on other nodes, see forward_txns.go.
 
-// maxTxnBatches limits the number of batches in a round. The next transaction starts a new round.
+// maxTxnBatches is the number of batches at which a round accepts no more transactions. The next one starts a new
+// round.
 const maxTxnBatches = 256
 
 // pipelinedTxns is the state of a round that has pipelined transactions, or may get some.
 type pipelinedTxns struct {
 	on        bool
 	parts     bool // the round instead has parts of divided transactions, for different shards
-	barred    bool // a command changed the session's state, so earlier commands cannot be readmitted
+	barred    bool // the round has a session command that cannot be readmitted, so no transaction may join
 	concluded int  // number of calls that ConcludeConvoy has processed
 }
 
@@ -64,10 +65,13 @@ func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	if text != "" && !away || waits || t.slot == noSlot || s.shared.full() {
 		return nobody, false
 	}
-	if r.kind == Spread && away != (len(r.legs.all) > 0) { // a READONLY client reads locally but writes on the leader
+	// Local and forwarded batches must not mix. They would for a READONLY client, which reads locally but writes on the
+	// leader.
+	if r.kind == Spread && away != (len(r.legs.all) > 0) {
 		return nobody, false
 	}
-	shard = r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
+	// The slot is negative (manySlots) only in a replicated cluster, which has a single shard.
+	shard = r.routes.Layout.Shard(max(t.slot, 0))
 	if r.spreadsWith(shard) || len(r.targets) >= maxTxnBatches || !r.hasRoom(len(t.queue)+2) {
 		return nobody, false
 	}
@@ -121,8 +125,8 @@ func (r *Round) batchAt(i int) []call {
 	return r.calls[i:end]
 }
 
-// ConcludeConvoy replaces the replies of each transaction that the shard rejected with a single error. If a round has
-// pipelined transactions, call it before every Count.
+// ConcludeConvoy replaces the replies of each transaction that the shard rejected with a single error. If Convoy is
+// true, call it before every Count.
 func (r *Round) ConcludeConvoy() {
 	for ; r.txns.concluded < len(r.calls); r.txns.concluded++ {
 		header := &r.calls[r.txns.concluded]
@@ -136,7 +140,7 @@ func (r *Round) ConcludeConvoy() {
 		calls := r.batchAt(r.txns.concluded)
 		last := &calls[len(calls)-1]
 		if last.Verdict <= cache.Accepted {
-			header.Cmd = nil // the last call counts as EXEC
+			header.Cmd = nil // the statistics count EXEC at the last call, not at the header
 			continue
 		}
 		header.Cmd, header.From = last.Cmd, reply.Mark()

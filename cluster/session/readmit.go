@@ -16,7 +16,7 @@ import (
 // readmission holds the remainder of a round while it is admitted again.
 type readmission struct {
 	calls    []readmittedCall
-	parallel int // maximum number of pending calls for the next parallelRead
+	parallel int // maximum number of reads in the next parallelRead, or 0 for none
 
 	// Later commands in the round may already have changed the session's state. These fields save that state, which is
 	// restored after the last call.
@@ -78,7 +78,9 @@ func (s *Session) readmit(r *Round) {
 		}
 		t.calls = append(t.calls, taken)
 	}
-	if s.audit != nil { // readmitted commands get new records, except for the round's first call
+	// Readmitted commands get new audit records, so drop their open ones. The round's first call keeps its record,
+	// because endAudit recognizes it as a retry.
+	if s.audit != nil {
 		s.audit.open = slices.DeleteFunc(s.audit.open, func(c openCall) bool { return c.at >= max(1, r.emitted) })
 	}
 	if s.readmitted != nil {
@@ -92,7 +94,8 @@ func (s *Session) readmit(r *Round) {
 	s.readmitted, s.proto, s.multi, s.held, s.closing = t, b.Reply.Proto, nil, nil, false
 }
 
-// before prepends t to rest and returns rest. It is used when a round of readmitted commands must itself be readmitted.
+// prependTo puts t's calls in front of those in rest, and returns rest. It is used when a round of readmitted commands
+// must itself be readmitted.
 func (t *readmission) before(rest *readmission) *readmission {
 	if t.held != nil {
 		held := readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip, caching: t.caching}
@@ -110,8 +113,8 @@ func (t *readmission) joins(r *Round, db int) bool {
 	return len(t.calls) > 0 && (r.kind == Spread && t.calls[0].db == db || r.kind == Replied && t.calls[0].ran())
 }
 
-// nextReadmitted makes the next readmitted command the session's held command. If that command has already run, it adds
-// the reply to the round instead.
+// nextReadmitted puts the next readmitted command in s.held, so that it is admitted next. If that command has already
+// run, it adds the reply to the round instead. If no command is left, it restores the session's saved state.
 func (s *Session) nextReadmitted(r *Round) {
 	t := s.readmitted
 	if len(t.calls) == 0 {
@@ -134,7 +137,8 @@ func (s *Session) nextReadmitted(r *Round) {
 	c.To = r.mine.End(c.From)
 }
 
-// readmitExec ends an Exec round without a reply and reopens its transaction, so that EXEC is the next command.
+// readmitExec ends an Exec round without a reply and reopens its transaction, so that EXEC is the next command. A
+// transaction from another node fails with MOVED instead, so that the sender routes it again.
 func (s *Session) readmitExec(r *Round) {
 	if s.trusted() {
 		r.FailExec(movedNowhere)

@@ -10,12 +10,13 @@ import (
 
 // A node in a replicated cluster has routes with a single shard, but must look like a standalone server. Its clients
 // can use all databases, combine keys from any slots, and never get MOVED. Nearly all commands run on the node's own
-// replica. The session forwards only these to the leader:
+// replica. The session forwards these to the leader:
 //
 //   - WATCH and its transaction, because only the leader knows which log entry comes next;
 //   - the parts of SCAN and KEYS, so that a cursor is valid on every node;
 //   - the ORIGIN commands about keys and writes, because only the leader talks to origins;
-//   - all commands on keys if the node has no replica, and all writes if keys have origins.
+//   - if keys have origins, all writes and blocking commands, and reads that must load a key from its origin;
+//   - all commands on keys if the node has no replica.
 
 // mode is the kind of cluster that a node belongs to.
 type mode uint8
@@ -54,7 +55,9 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 	switch {
 	case cmd.Has(trait.Barrier) && (syncsKey(cmd, args) || s.relay):
 		return s.routeWhole(to, true)
-	case cmd.Has(trait.Barrier): // a follower divides it, in case the shard splits before the leader gets it
+	// A follower divides a keyless ORIGIN SYNC instead of forwarding it, in case the shard splits before the leader
+	// gets it.
+	case cmd.Has(trait.Barrier):
 		return "", false
 	case cmd.Has(trait.OnOrigins) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
@@ -116,6 +119,6 @@ func (s *Session) unwrap(args [][]byte) [][]byte {
 	return args[2:]
 }
 
-// PublishesHere reports whether a message that the session publishes goes only to this node's subscribers, because it
-// is one part of a divided command.
+// PublishesHere reports whether a message that the session publishes outside a transaction goes only to this node's
+// subscribers, because it is one part of a divided command.
 func (s *Session) PublishesHere() bool { return s.whole() && (s.relay || s.division != nil) }

@@ -104,7 +104,8 @@ func (r *Round) shorten() {
 	}
 }
 
-// empty removes all calls and keys, and frees any table that has grown unusually large for that many calls.
+// empty removes all calls and keys. It also frees tables that have grown much larger than a round with the given number
+// of calls normally needs.
 func (t *tables) empty(calls int) {
 	clear(t.calls)
 	clear(t.keys)

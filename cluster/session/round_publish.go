@@ -14,8 +14,8 @@ import (
 // consecutive ones share a Node round, a group of commands that run on the node, not on a shard. Messages bypass the
 // log, so no other command can join them. They can only be followed by an error, which ends the round.
 
-// Messages returns the number of PUBLISH and SPUBLISH commands at the start of a Node round, if they are allowed to
-// share it.
+// Messages returns the number of PUBLISH and SPUBLISH commands at the start of a Node round. It is 0 if the session's
+// messages may not share a round.
 func (r *Round) Messages() int { return r.messages }
 
 // MessagesDue reports false.
@@ -31,7 +31,9 @@ func (s *Session) RecheckMessage(c *cache.Call) (text string) {
 	if text = s.Recheck(c.Cmd, c.Args); text != "" {
 		return text
 	}
-	return s.recheck(s.db, c.Cmd, c.Args, false) // the permission change may have been noticed at an earlier message
+	// Recheck notices a permission change only once, perhaps at an earlier message, so check the current permissions
+	// too.
+	return s.recheck(s.db, c.Cmd, c.Args, false)
 }
 
 // AnswerMessages replaces FinishNode for a round with Messages. It calls reply for each message, in order.
@@ -56,14 +58,15 @@ func (s *Session) isMessage(cmd *cache.Command) bool {
 	return cmd == s.shared.publish || cmd == s.shared.spublish && !s.relay
 }
 
-// sharesMessages reports whether several messages may share the round. A subscriber's messages may not, because it must
-// receive each reply next to the corresponding message.
+// sharesMessages reports whether several messages may share the round. They may not if the client is itself a
+// subscriber, because it must receive each reply next to the corresponding message.
 func (s *Session) sharesMessages(r *Round) bool {
 	return r.routes != nil && r.supplied() && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed
 }
 
-// A message published in a transaction is one of the transaction's effects, so PUBLISH and SPUBLISH join the same batch
-// as the commands on keys. In a cluster, they count as writes there, and so go into the log.
+// A message published in a transaction is one of the transaction's effects, so PUBLISH and SPUBLISH normally join the
+// same batch as the commands on keys (see batchesMessages). In a cluster, they then count as writes, and so go into the
+// log.
 
 // messageRows holds the variants of PUBLISH or SPUBLISH that run in a batch.
 type messageRows struct{ plain, logged cache.Command }
@@ -114,7 +117,7 @@ func (s *Session) batchesMessages(r *Round, t *transaction) bool {
 		return true // a standalone server does not log messages
 	}
 	if !t.fitsEntry() {
-		return false // the writes alone may still fit, as when a long value is both stored and published
+		return false // without its messages, the transaction may still fit in a log entry
 	}
 	// Messages alone must not make a transaction require a quorum, and older nodes cannot apply them.
 	needsLeader := t.any&cache.Write != 0 || s.watches != nil && !s.readOnly
@@ -152,11 +155,11 @@ func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
 		r.exec.countsHere = s.shared.mode == sharded
 		return &rows.logged
 	}
-	r.need(0) // the first shard actor holds the messages of keyless calls
+	r.need(0) // shard actor 0 holds the messages of keyless calls, so the round needs it
 	return &rows.plain
 }
 
-// Publishes reports whether the round has a transaction or script that may publish messages from its batch.
+// Publishes reports whether the round may publish messages through a transaction, a script or a forwarded SPUBLISH.
 func (r *Round) Publishes() bool { return r.publishes }
 
 // AwaitsCounts reports whether some reply is a subscriber count across all nodes (see cache.Call.Count). If so, Emit
@@ -247,7 +250,7 @@ func (s *Session) Past() []byte {
 	return s.chain.past
 }
 
-// TakeNewPast reports whether Past has changed since the last call.
+// TakeNewPast reports whether the forwarding node has sent its dependencies (see Past) since the last call.
 func (s *Session) TakeNewPast() (changed bool) {
 	if s.chain != nil {
 		changed, s.chain.newPast = s.chain.newPast, false

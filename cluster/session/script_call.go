@@ -23,7 +23,7 @@ type ScriptSettings struct {
 	Origins     script.Origins
 	DebugLocal  bool // clients on this machine may use DEBUG
 	DebugRemote bool // other clients may use it
-	Followed    bool // see script.Conditions; it also applies to SWAPDB outside scripts
+	Followed    bool // SWAPDB must not swap database 0, inside or outside scripts; see script.Conditions
 }
 
 // SetScriptSettings applies settings to scripts that start afterwards. It may be called while sessions are running.
@@ -94,7 +94,8 @@ func (s *Session) rowOf(
 		c.Channels = needs.Channels.List(scripts.Channels)
 	}
 	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
-	// Without conditions, a command inside the script cannot be rejected, so an OOM error must reject the whole script.
+	// If some nodes do not support script.Conditions, a command inside the script cannot be rejected, so an OOM error
+	// must reject the whole script.
 	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0
 	briefing := s.briefingFor(r, needs)
 	needsFacts := *c != script.Conditions{} || briefing.needed()
@@ -172,7 +173,7 @@ func (r *Round) noteDenials(c *call) {
 	if in == nil || len(in.Denials) == 0 {
 		return
 	}
-	// Only rounds shared by several clients have several sessions, and they have no invocations.
+	// All invocations belong to one session, because a round that several clients share has none.
 	s := r.invocations[0].session
 	s.noteScriptDenials(in.Denials, in.Conditions.User)
 }
@@ -279,8 +280,8 @@ func (r *Round) BriefingChannels() (q script.ChannelQuery) {
 	return q
 }
 
-// Recall makes Briefing include the scripts that were meant to run on other nodes. Call it before running a batch
-// locally that was going to be forwarded until this node became the leader.
+// Recall makes Briefing include the scripts that were meant to run on other nodes. Call it when this node has become
+// the leader, before it runs a batch that it would have forwarded.
 func (r *Round) Recall() {
 	for _, in := range r.invocations[:r.invoked] {
 		in.briefing.remote = false
@@ -303,8 +304,8 @@ func (r *Round) Brief(info script.InfoSections, channels script.ChannelList) {
 	}
 }
 
-// dropBriefedInfo reports whether in, which is nil or the round's newest invocation, needs INFO sections. If so, it
-// removes that invocation from this round's briefing.
+// dropBriefedInfo reports whether an invocation needs INFO sections, and if so, removes it from this round's briefing.
+// The argument must be nil or the round's newest invocation.
 func (r *Round) dropBriefedInfo(in *script.Invocation) bool {
 	if in == nil || r.invocations[r.invoked-1].briefing.sections == nil {
 		return false

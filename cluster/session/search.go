@@ -8,8 +8,8 @@ import (
 	"duva/resp"
 )
 
-// Inside a transaction, a search runs as a read of all keys, like KEYS. It therefore sees the effects of the commands
-// before it, and of no others.
+// Inside a transaction, a search runs as a read of all keys, like KEYS. It therefore sees the effects of the
+// transaction's earlier commands, but not of its later ones.
 
 // searchGroup is the group of the FT. commands.
 const searchGroup = "search"
@@ -149,9 +149,9 @@ type dropIndexPlan struct {
 
 	parts   [][][]byte // parts still to run; if empty, the next part asks for more keys
 	asked   bool       // the current part asks for keys
-	dropped bool       // parts ends with FT.DROPINDEX
-	// left is how many more keys may be deleted. It starts at twice the index's initial size, and is 0 before the first
-	// reply.
+	dropped bool       // the last of the planned parts is FT.DROPINDEX
+	// budget counts down the keys that may still be deleted, so that the command fails if clients keep adding more. It
+	// is 0 until the first reply, which sets it to about twice the index's size.
 	left int64
 }
 

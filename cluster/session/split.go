@@ -15,8 +15,8 @@ import (
 //	FLUSHALL              is repeated for each child
 //	a part                gets errSplit if no single child can run it, and its division plans it again
 
-// errSplit rejects a command that was planned for a different set of shards than the routes have. It is internal, and
-// is not sent to clients.
+// errSplit rejects a command that was planned for a different set of shards than the routes have. Clients normally do
+// not see it, because the division or the forwarding node plans the command again.
 const errSplit = "TRYAGAIN the shard has split: send the command again"
 
 // complete fills in the fields of new routes that derive from this node's keyspace and from the previous routes.

@@ -1,8 +1,8 @@
 package session
 
-// noteKeys looks in commands for two keys that are in different slots, and reports them to the node as an example of
-// what a shard split would break. With spread-keys, it prefers a pair that includes a key in the home shard, because a
-// transaction with only spread keys can be divided.
+// noteKeys finds two keys of the given commands that are in different slots, and reports them to the node as an example
+// of what a shard split would break. With spread-keys, it prefers a pair that includes a key in the home shard, because
+// a transaction with only spread keys can be divided.
 func (s *Session) noteKeys(commands ...queued) {
 	if s.shared.HazardKeys == nil {
 		return
