@@ -15,12 +15,12 @@ import (
 // that take a slot are in divide_slots.go.
 
 // newScatterPlan returns the plan for a command that runs in database db. Only RANDOMKEY uses seed.
-func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) scatterPlan {
+func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, seed int) scatterPlan {
 	switch cmd.Name {
 	case "dbsize":
 		return &eachShard{part: "shardsize", layout: layout, result: resp.Value{Kind: resp.KindInt}}
 	case "randomkey":
-		return newRandomKey(layout, chance)
+		return newRandomKey(layout, seed)
 	case "flushall", "flushdb":
 		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], layout: layout}
 	case "scan":
@@ -70,15 +70,15 @@ func (e *eachShard) join(to *resp.Reply) { appendPlain(to, e.result) }
 type randomKey struct {
 	eachShard // fetches the key
 	sizes     eachShard
-	chance    *rand.Rand
+	rng       *rand.Rand
 }
 
-func newRandomKey(layout *cache.Layout, chance int) scatterPlan {
+func newRandomKey(layout *cache.Layout, seed int) scatterPlan {
 	take := eachShard{part: "shardrandomkey", layout: layout}
 	if len(layout.Present()) == 1 {
 		return &take
 	}
-	return &randomKey{take, eachShard{part: "shardsize", layout: layout}, rand.New(rand.NewPCG(uint64(chance), 0))}
+	return &randomKey{take, eachShard{part: "shardsize", layout: layout}, rand.New(rand.NewPCG(uint64(seed), 0))}
 }
 
 func (k *randomKey) next() ([][]byte, string) {
@@ -95,7 +95,7 @@ func (k *randomKey) add(reply resp.Value) {
 	}
 	first := k.sizes.done
 	k.sizes.add(reply)
-	if reply.Int > 0 && k.chance.Int64N(k.sizes.result.Int) < reply.Int {
+	if reply.Int > 0 && k.rng.Int64N(k.sizes.result.Int) < reply.Int {
 		k.first = first
 	}
 }

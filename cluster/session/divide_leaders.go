@@ -79,7 +79,7 @@ func (e *eachLeader) beginTour() {
 		e.result = resp.Value{}
 	}
 	for _, shard := range d.layout.Present() {
-		if !e.namesWrite() || bytes.HasPrefix(d.args[2], append(number(shard), '-')) {
+		if !e.takesWriteID() || bytes.HasPrefix(d.args[2], append(number(shard), '-')) {
 			e.stops = append(e.stops, stop{kind: findLeader, shard: shard})
 		}
 	}
@@ -90,7 +90,7 @@ func (e *eachLeader) beginTour() {
 
 // takesWriteID reports whether the command takes the ID of a single write, which starts with its shard number. Such a
 // command fails on any node but the leader, and must not run twice.
-func (e *eachLeader) namesWrite() bool { return e.division.cmd.Has(trait.NamesWrite) }
+func (e *eachLeader) takesWriteID() bool { return e.division.cmd.Has(trait.NamesWrite) }
 
 // command returns the command to send to the next leader. The timeout of ORIGIN WAIT or SYNC covers all leaders
 // together, so it is reduced by the time already spent.
@@ -107,7 +107,7 @@ func (e *eachLeader) command() [][]byte {
 func (e *eachLeader) add(reply resp.Value) {
 	at, failed := e.stops[0], reply.Kind == resp.KindError
 	switch {
-	case failed && e.namesWrite():
+	case failed && e.takesWriteID():
 		e.division.errText = "UNKNOWN the outcome of this command is not known: " + string(reply.Text)
 	case failed, at.kind == confirmLeader && e.leaderOf(at.shard) != at.leader:
 		e.planned = cache.Layout{}
@@ -136,7 +136,7 @@ func (e *eachLeader) visit(leader string, shard int) {
 	if !slices.Contains(e.stops, run) {
 		e.stops = append(e.stops, run)
 	}
-	if !e.namesWrite() {
+	if !e.takesWriteID() {
 		e.stops = slices.Insert(e.stops, slices.Index(e.stops, run)+1, stop{confirmLeader, shard, leader})
 	}
 }

@@ -70,25 +70,25 @@ func (f *slotFlush) join(to *resp.Reply) { to.OK() }
 // The tag hashes to a slot of the shard in which the scan continues. The position is a shardscan cursor (see
 // cache.Parts).
 type slotScanPlan struct {
-	layout  *cache.Layout
-	only    int      // value of the SLOT option, or noSlot
-	options [][]byte // all options except SLOT
+	layout   *cache.Layout
+	onlySlot int      // value of the SLOT option, or noSlot
+	options  [][]byte // all options except SLOT
 
 	slot     int // the cursor's slot, or noSlot when the scan is complete
 	position []byte
-	runs     bool // the part has yet to run; cursor 0 needs no part
+	pending  bool // the part has yet to run; cursor 0 needs no part
 	keys     []resp.Value
 }
 
 // newSlotScanPlan returns the plan for CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot], or an
 // error reply.
 func newSlotScanPlan(layout *cache.Layout, args [][]byte) (_ scatterPlan, errText string) {
-	s := &slotScanPlan{layout: layout, only: noSlot}
+	s := &slotScanPlan{layout: layout, onlySlot: noSlot}
 	if errText = s.parseOptions(args[2:]); errText != "" {
 		return nil, errText
 	}
 	if string(args[1]) == "0" {
-		s.slot = max(0, s.only)
+		s.slot = max(0, s.onlySlot)
 		s.position = strconv.AppendUint(nil, layout.CursorOf(layout.Shard(s.slot)), 10)
 		return s, ""
 	}
@@ -96,8 +96,8 @@ func newSlotScanPlan(layout *cache.Layout, args [][]byte) (_ scatterPlan, errTex
 	if _, err := strconv.ParseUint(string(position), 10, 64); err != nil || !found || !bytes.Contains(args[1], []byte("-{")) {
 		return nil, "ERR Invalid cursor"
 	}
-	s.slot, s.position, s.runs = layout.Slot(args[1]), position, true
-	if s.only != noSlot && s.only != s.slot {
+	s.slot, s.position, s.pending = layout.Slot(args[1]), position, true
+	if s.onlySlot != noSlot && s.onlySlot != s.slot {
 		return nil, "ERR Cursor slot mismatch with SLOT argument"
 	}
 	return s, ""
@@ -106,14 +106,14 @@ func newSlotScanPlan(layout *cache.Layout, args [][]byte) (_ scatterPlan, errTex
 func (s *slotScanPlan) parseOptions(args [][]byte) (errText string) {
 	for ; len(args) >= 2; args = args[2:] {
 		switch {
-		case cache.Is(args[0], "slot") && s.only != noSlot:
+		case cache.Is(args[0], "slot") && s.onlySlot != noSlot:
 			return "ERR SLOT option can only be specified once"
 		case cache.Is(args[0], "slot"):
 			slot, ok := cache.ParseSlot(args[1])
 			if !ok {
 				return cache.ErrSlot
 			}
-			s.only = slot
+			s.onlySlot = slot
 			continue
 		case cache.Is(args[0], "count"):
 			if count, ok := cache.ParseInt(args[1]); !ok {
@@ -135,20 +135,20 @@ func (s *slotScanPlan) parseOptions(args [][]byte) (errText string) {
 func (s *slotScanPlan) next() ([][]byte, string) {
 	shard := number(s.layout.Shard(max(0, s.slot)))
 	switch {
-	case !s.runs:
+	case !s.pending:
 		return nil, ""
-	case s.only != noSlot:
-		return append([][]byte{[]byte("slotscan"), shard, number(s.only), s.position}, s.options...), ""
+	case s.onlySlot != noSlot:
+		return append([][]byte{[]byte("slotscan"), shard, number(s.onlySlot), s.position}, s.options...), ""
 	}
 	return append([][]byte{[]byte("shardscan"), shard, s.position}, s.options...), ""
 }
 
 func (s *slotScanPlan) add(reply resp.Value) {
-	s.position, s.keys, s.runs = reply.List[0].Text, reply.List[1].List, false
+	s.position, s.keys, s.pending = reply.List[0].Text, reply.List[1].List, false
 	switch shard := s.layout.ShardOfCursor(s.position); {
-	case string(s.position) == "0", s.only != noSlot && shard != s.layout.Shard(s.only):
+	case string(s.position) == "0", s.onlySlot != noSlot && shard != s.layout.Shard(s.onlySlot):
 		s.slot = noSlot
-	case s.only == noSlot:
+	case s.onlySlot == noSlot:
 		s.slot = s.layout.FirstSlot(shard)
 	}
 }

@@ -320,15 +320,15 @@ type chain struct {
 
 func (l *Leg) appendChain(to []byte) []byte {
 	r, words := l.round, 2
-	born := func(n int) bool { return r.LegOf(n) == l && r.targets[n] >= r.routes.Layout.Shards }
+	isChild := func(n int) bool { return r.LegOf(n) == l && r.targets[n] >= r.routes.Layout.Shards }
 	for n := range r.targets {
-		if born(n) {
+		if isChild(n) {
 			words++
 		}
 	}
 	to = appendNumber(resp.AppendBulkString(resp.AppendArray(to, words), chainWord), len(l.calls))
 	for n, shard := range r.targets {
-		if born(n) {
+		if isChild(n) {
 			to = appendNumber(to, shard)
 		}
 	}

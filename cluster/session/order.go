@@ -141,14 +141,14 @@ func (sh *Shared) writesSpreadKeys(cmd *cache.Command, args [][]byte) bool {
 // In a cluster, one unbounded script does not wait for another. That would cost one commit per script, and a script's
 // own running time counts against its TTLs anyway.
 func (s *Session) keepsTTLs(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
-	lasting := cmd.Handler != nil && script.Unbounded(cmd, args)
+	isUnbounded := cmd.Handler != nil && script.Unbounded(cmd, args)
 	if r.traits&unbounded != 0 && r.spreadsWith(target) && script.UsesTime(cmd, args) {
 		// With a write-ahead log there is no need to wait, because a round that writes runs as a single batch.
-		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !lasting {
+		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !isUnbounded {
 			return false
 		}
 	}
-	if lasting {
+	if isUnbounded {
 		r.traits |= unbounded
 	}
 	return true

@@ -33,11 +33,11 @@ const (
 
 // parallelRead runs the reads at the start of readmission.calls in parallel.
 type parallelRead struct {
-	reads  []plannedRead // the reads that may still be valid
-	shards []readShard
-	parts  [][][]byte // the commands of the current wave
-	done   int        // number of parts that have a reply
-	second bool       // the current wave is the second one
+	reads      []plannedRead // the reads that may still be valid
+	shards     []readShard
+	parts      [][][]byte // the commands of the current wave
+	done       int        // number of parts that have a reply
+	validating bool       // the current wave is the second one
 }
 
 type plannedRead struct {
@@ -93,7 +93,7 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 		if !s.allows(cmd, c.args) {
 			break
 		}
-		shard := g.placeOf(ShardOf(to.Layout, cmd, c.args))
+		shard := g.shardIndex(ShardOf(to.Layout, cmd, c.args))
 		g.reads = append(g.reads, plannedRead{cmd: cmd, args: c.args, shard: shard})
 		if i > 0 && g.reads[i].shard != g.reads[i-1].shard {
 			changes++
@@ -111,7 +111,7 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 
 // shardIndex returns a shard's index in g.shards. If the shard is new, shardIndex adds it, along with a request for its
 // stamp.
-func (g *parallelRead) placeOf(shard int) int {
+func (g *parallelRead) shardIndex(shard int) int {
 	if i := slices.IndexFunc(g.shards, func(sh readShard) bool { return sh.number == shard }); i >= 0 {
 		return i
 	}
@@ -145,7 +145,7 @@ func (s *Session) emitParallelRead(r *Round, more bool) bool {
 		g.giveUpWave()
 	}
 	d.reply, d.errText = nil, ""
-	if g.done == len(g.parts) && !g.second {
+	if g.done == len(g.parts) && !g.validating {
 		g.planValidation()
 		d.bytes = 0
 	}
@@ -176,9 +176,9 @@ func (g *parallelRead) addReply(reply []byte) {
 	value, _, _ := resp.Decode(reply)
 	switch sh := &g.shards[i]; {
 	// The reply is the number of leading keys that are unchanged. An error counts as 0.
-	case g.second && int(value.Int) < len(sh.readers):
+	case g.validating && int(value.Int) < len(sh.readers):
 		g.truncate(sh.readers[value.Int])
-	case !g.second && value.Kind != resp.KindError:
+	case !g.validating && value.Kind != resp.KindError:
 		sh.validation = [][]byte{[]byte("shardsame"), number(sh.number)}
 		for _, word := range value.List {
 			sh.validation = append(sh.validation, word.Text)
@@ -211,7 +211,7 @@ func (g *parallelRead) planValidation() {
 		}
 	}
 	g.shards = slices.DeleteFunc(g.shards, func(sh readShard) bool { return sh.readers == nil })
-	g.parts, g.done, g.second = nil, 0, true
+	g.parts, g.done, g.validating = nil, 0, true
 	for _, sh := range g.shards {
 		g.parts = append(g.parts, sh.validation)
 	}

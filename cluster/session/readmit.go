@@ -84,7 +84,7 @@ func (s *Session) readmit(r *Round) {
 		s.audit.open = slices.DeleteFunc(s.audit.open, func(c openCall) bool { return c.at >= max(1, r.emitted) })
 	}
 	if s.readmitted != nil {
-		t = t.before(s.readmitted)
+		t = t.prependTo(s.readmitted)
 	}
 	for n := range r.used() {
 		r.batches[n].Abandon()
@@ -96,7 +96,7 @@ func (s *Session) readmit(r *Round) {
 
 // prependTo puts t's calls in front of those in rest, and returns rest. It is used when a round of readmitted commands
 // must itself be readmitted.
-func (t *readmission) before(rest *readmission) *readmission {
+func (t *readmission) prependTo(rest *readmission) *readmission {
 	if t.held != nil {
 		held := readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip, caching: t.caching}
 		t.calls = append(t.calls, held)

@@ -148,16 +148,16 @@ type dropIndexPlan struct {
 	name     []byte
 
 	parts   [][][]byte // parts still to run; if empty, the next part asks for more keys
-	asked   bool       // the current part asks for keys
+	listing bool       // the current part asks for keys
 	dropped bool       // the last of the planned parts is FT.DROPINDEX
 	// budget counts down the keys that may still be deleted, so that the command fails if clients keep adding more. It
 	// is 0 until the first reply, which sets it to about twice the index's size.
-	left int64
+	budget int64
 }
 
 func (e *dropIndexPlan) next() ([][]byte, string) {
-	switch e.asked = len(e.parts) == 0; {
-	case !e.asked:
+	switch e.listing = len(e.parts) == 0; {
+	case !e.listing:
 		if part := e.parts[0]; string(part[0]) == "unlink" { // its shard may have split
 			e.parts = slices.Replace(e.parts, 0, 1, e.unlinks(part[1:])...)
 		}
@@ -172,15 +172,15 @@ func (e *dropIndexPlan) next() ([][]byte, string) {
 // keys.
 func (e *dropIndexPlan) add(reply resp.Value) {
 	e.division.bytes = 0 // no reply is kept
-	if !e.asked {
+	if !e.listing {
 		e.parts = e.parts[1:]
 		return
 	}
 	total, keys := reply.List[0].Int, reply.List[1:]
-	if e.left == 0 {
-		e.left = 2*total + 1
+	if e.budget == 0 {
+		e.budget = 2*total + 1
 	}
-	if e.left -= int64(len(keys)); e.left <= 0 {
+	if e.budget -= int64(len(keys)); e.budget <= 0 {
 		e.division.errText = errRefilled
 		return
 	}
