@@ -54,6 +54,6 @@ func TestEachOptionOfAnOriginIsCompared(t *testing.T) {
 			var o Origin
 			differs = differs || set(&o, value) == "" && canonicalOrigin(&o) != canonicalOrigin(new(Origin))
 		}
-		assert.True(t, differs, "meaningOf lacks the option %s", name)
+		assert.True(t, differs, "canonicalOrigin lacks the option %s", name)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"duva/raft"
 )
 
-var nodeA, nodeB, nodeC = groupstest.A, groupstest.B, groupstest.C
+var nodeB, nodeC = groupstest.B, groupstest.C
 
 // observer is node A, in a cluster whose shards B leads at first.
 type observer struct {
