@@ -106,8 +106,8 @@ func dryRunOf(c *Call, now Millis) *Call {
 		Spare: c.Spare, Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
 }
 
-// withDependencies returns the calls in the range [first, end) that satisfy wanted, along with the earlier writes that they may
-// depend on.
+// withDependencies returns the calls in the range [first, end) that satisfy wanted, along with the earlier writes that
+// they may depend on.
 func withDependencies(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
 	var all []*Call
 	for c := first; c != end; c = c.Next {

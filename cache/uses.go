@@ -96,7 +96,7 @@ func (u *useClock) untaggedUse(it item) rdb.Use {
 // oldestTick is the highest age that LHD tracks.
 const oldestTick = timedTicks / 2
 
-// hasSlotForUse reports whether use has the fields that the store's policy needs.
+// takesUse reports whether use has the fields that the store's policy needs.
 func (st *store) takesUse(use rdb.Use) bool {
 	return use.HasIdle && !st.lfu || use.HasFreq && (st.lfu || st.lhd != nil)
 }

@@ -73,8 +73,8 @@ func asWritten(w *origin.Write) bool {
 // contents are unknown.
 type returnedRows map[string]*origin.Found
 
-// ask makes the origin return the row again for each write whose key is in r, because the write makes the recorded row
-// outdated.
+// requestAgain makes the origin return the row again for each write whose key is in r, because the write makes the
+// recorded row outdated.
 func (r returnedRows) requestAgain(writes []origin.Write) {
 	for i := range writes {
 		_, writes[i].Differs = r[string(writes[i].Name)]
