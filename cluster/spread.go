@@ -69,7 +69,8 @@ func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
 	return r, nil
 }
 
-// storeSpread writes the record, unless it is already stored or none is needed. The argument is the node's active list.
+// storeSpread writes the record, unless it is already stored, none is needed, or Member.Close has been called. The
+// argument is the node's active list.
 func (m *Member) storeSpread(list string) error {
 	s := &m.spread
 	want := spreadkeys.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
@@ -228,8 +229,8 @@ func (a *memberActor) hearSpread(offered spreadkeys.Record) {
 }
 
 // keepSpread stores the list once the cluster has fixed it. If this node uses the same list, the first split can then
-// continue. A member with a different list keeps serving until the shard splits, because slots do not affect placement
-// before then.
+// continue. In a replicated cluster, a member with a different list keeps serving until the shard splits, because slots
+// do not affect placement before then.
 func (a *memberActor) keepSpread() {
 	m, s := a.m, &a.m.spread
 	if fixed := spreadkeys.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
