@@ -11,10 +11,10 @@ import (
 	"duva/resp"
 )
 
-// batcher sends pipelines of transactions that the server has to divide into one part per shard. Each transaction
-// appends its number to several pairs of keys, and then reads them all. The two keys of a pair are in adjacent slots of
-// the same shard, so their values only differ if a part was not atomic. Each value also reveals parts that were lost,
-// repeated or reordered.
+// batcher sends pipelines of transactions that the server has to divide into one part per shard. Each transaction reads
+// several pairs of keys, and most transactions first append their number to all of those keys. The two keys of a pair
+// are in adjacent slots of the same shard, so their values only differ if a part was not atomic. Each value also
+// reveals parts that were lost, repeated or reordered.
 type batcher struct {
 	w        *World
 	keys     []string       // consecutive keys form a pair

@@ -79,7 +79,7 @@ func (w *World) checkOutboxes() {
 	})
 }
 
-// sendOutbox starts a pipeline on a random server, if that server is up.
+// sendOutbox starts a pipeline on a random server, unless that server or the reader's server is down.
 func (w *World) sendOutbox(number int) *outbox {
 	o, at, readsAt := &outbox{w: w, name: fmt.Sprint("outbox", number)}, w.anyServer(), w.anyServer()
 	if leader := w.leader(1); leader != nil && !w.OneIn(4) { // the leader is the first to learn of a commit

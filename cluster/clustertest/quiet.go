@@ -63,7 +63,8 @@ func (w *World) Hamper(number int, sync time.Duration, linkRate int) {
 	s.slow, s.inlet.rate = sync, bandwidth(linkRate)
 }
 
-// Unready returns the reason that /readyz would give for a server not being ready, or "" if it is ready.
+// Unready returns the reason why a server is not ready, or "" if it is. Unlike /readyz, it only checks that the process
+// is running and not stopping, and that Member.Obstacle reports nothing.
 func (w *World) Unready(number int) string {
 	s := w.servers[number]
 	if !s.up || s.stopping() {

@@ -90,7 +90,7 @@ func (c *sweeper) draw() (request []byte, commands int) {
 		request = resp.AppendCommandString(request, "SET", key, "1")
 	}
 	scripts := []string{sweepByScan, sweepByKeys, sweepByValue}
-	if !c.w.Plan.Upgrades { // the previous feature level runs the script once per shard
+	if !c.w.Plan.Upgrades { // below level.SingleSweeps, the script runs once per shard
 		scripts = append(scripts, sweepAllOrNone)
 	}
 	script := scripts[c.w.Rand.IntN(len(scripts))]

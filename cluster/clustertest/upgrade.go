@@ -33,7 +33,7 @@ func (w *World) planUpgrade() {
 }
 
 // continueUpgrade upgrades the next server, or raises the feature level once all are upgraded. If the fault phase ends
-// first, the cluster keeps running mixed releases.
+// first, the cluster may be left running mixed releases.
 func (w *World) continueUpgrade() {
 	if w.healing || w.labels[levelRaised] > 0 {
 		return
