@@ -20,7 +20,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// enterDirectory calls netio.EnterDirectory, and cancels it on SIGTERM or SIGINT.
+// enterDirectory calls netio.EnterDirectory, and cancels it on SIGTERM or SIGINT. With --storage memory, it only
+// returns vfs.Discard.
 func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Disk, error) {
 	if cfg.InMemory() {
 		return vfs.Discard, nil

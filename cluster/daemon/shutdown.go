@@ -55,8 +55,9 @@ func (p *process) wait() (status int) {
 }
 
 // save writes the final RDB file, if the configuration requires one. If that fails, it returns false and the server
-// keeps running, as Redis does. SHUTDOWN NOSAVE still stops it, and so does a signal after CONFIG SET save "". After
-// the RDB file, save uses any time that is left to take snapshots, which speed up the next startup.
+// keeps running, as Redis does. SHUTDOWN NOSAVE still stops it, and by default so does a signal after CONFIG SET save
+// "". Unless the signal's setting is nosave, save then uses any time that is left to take snapshots, which speed up the
+// next startup.
 func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
 	setting := n.Config().ShutdownOnSigterm
 	if s == syscall.SIGINT {
