@@ -23,7 +23,7 @@ func (c *call) inspect(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor
 }
 
 // describe returns the body of a command that takes a key and an optional path, and calls reply for each match of the
-// given kind.
+// given kind. A legacy path uses only its first match.
 func describe(kind jsondoc.Kind, reply func(*call, jsondoc.Value)) func(*call) error {
 	return func(c *call) error {
 		matches, err := c.locateOptional(2)

@@ -8,7 +8,7 @@ import (
 // visitor handles a match of the right type, and appends one reply.
 type visitor func(m jsondoc.Match, v jsondoc.Value) error
 
-// kindNames describes each kind in the wording of RedisJSON's errors.
+// kindNames describes the kinds that inspect and update can require, in the wording of RedisJSON's errors.
 var kindNames = [...]string{jsondoc.Boolean: "a bool", jsondoc.String: "a string", jsondoc.Array: "an array", jsondoc.Object: "an object"}
 
 // visitAll replies with an array containing visit's reply for each match of the given kind, and null for any other
