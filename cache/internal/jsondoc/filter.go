@@ -53,8 +53,8 @@ type rooted struct {
 // filter tests.
 const maxRooted = 8
 
-// followRoot calls follow from the document's root. It caches the result, which is the same for all candidates of a
-// filter and may require scanning the whole document.
+// followRoot calls follow from the document's root. The result is the same for all candidates of a filter and may
+// require scanning the whole document, so followRoot caches up to maxRooted results that have at most one match.
 func (f *finder) followRoot(step ref) {
 	for _, r := range f.rooted[:f.kept] {
 		if r.step == step {

@@ -34,8 +34,9 @@ func (w *Workspace) find(p *Path, doc Value, until ref) ([]Match, error) {
 	return w.matches, nil
 }
 
-// finder walks a document depth first. Every step moves to a child, so the recursion is bounded by the document's
-// depth. A Match's end is left 0 until it is needed, because finding it requires a scan.
+// finder walks a document depth first. Every step moves to a child, so the document's depth bounds the recursion for
+// the path, and for each query in its filters. A Match's end may be left 0 until it is needed, because finding it
+// requires a scan.
 type finder struct {
 	*Workspace
 	path     *Path

@@ -98,7 +98,8 @@ func Multiply(dst []byte, a, b Value) ([]byte, error) {
 	return appendBig(dst, new(big.Int).Mul(a.big(), b.big()))
 }
 
-// Power appends a to the power of b, following the same rules as Add. A negative exponent always uses floating point.
+// Power appends a to the power of b. If both are integers and b is not negative, the result is either exact or an
+// error. Otherwise it comes from portablemath.Pow, which gives the same result on all CPUs.
 func Power(dst []byte, a, b Value) ([]byte, error) {
 	rough := portablemath.Pow(a.Float(), b.Float())
 	switch {

@@ -149,9 +149,9 @@ func (w *Workspace) skipContainer(text []byte, at int) int {
 	}
 }
 
-// shortString returns the offset just past the string whose contents start at text[at], or 0 if the string is long or
-// contains an escape. Most strings end within a few machine words, where calling bytes.IndexByte would cost more than
-// the search itself.
+// shortString returns the offset just past the string whose contents start at text[at]. It returns 0 if the string is
+// long or contains an escape, and may do so if the string ends within the last 7 bytes of text. Most strings end within
+// a few machine words, where calling bytes.IndexByte would cost more than the search itself.
 func shortString(text []byte, at int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for last := min(at+24, len(text)-8); at <= last; at += 8 {

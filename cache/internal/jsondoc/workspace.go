@@ -2,7 +2,8 @@ package jsondoc
 
 import "slices"
 
-// Workspace holds one goroutine's buffers and tracks the effort that it spends. The zero value is ready to use.
+// Workspace holds one goroutine's buffers and tracks the effort that it spends. The zero value is valid, but its effort
+// limit is 0 until Begin is called.
 type Workspace struct {
 	// Pause is called after each time slice (about 0.1 ms of work), so that the caller can do something else. It may be
 	// nil.
@@ -24,7 +25,7 @@ type Workspace struct {
 	order   []int32  // stack of the sorted orders of those members; see memberIndex
 	splices []splice
 	pieces  []byte    // the new text of the splices
-	text    [2][]byte // decoded strings
+	text    [2][]byte // decoded strings; dropDuplicates also uses text[0] as scratch space
 }
 
 // Begin starts an operation on documents of the given total size, which determines its effort limit. It discards any
@@ -64,8 +65,8 @@ func (w *Workspace) Held() int {
 		cap(w.pieces) + cap(w.text[0]) + cap(w.text[1])
 }
 
-// Err returns ErrTooMuchEffort if the operation has exceeded its limit. Work that is linear in the size of a document
-// always runs to completion. Only loops that can multiply that work stop at the limit.
+// Err returns ErrTooMuchEffort if the operation has exceeded its limit. A single scan or copy still runs to completion,
+// but loops that can multiply such work stop at the limit.
 func (w *Workspace) Err() error {
 	if w.exhausted() {
 		return ErrTooMuchEffort
