@@ -13,7 +13,8 @@ const TurnTicks = 64
 const SweepTicks = 64
 
 // HitProgress is how much a hit advances the model's clock, in units of progress; see TickProgress. A new key counts
-// for more, because only new keys cause evictions. Hits still count, so that keys age even when nothing is written.
+// for more, because it takes up memory and so causes evictions. Hits still count, so that keys age even when nothing is
+// written.
 const HitProgress = 1
 
 // insertProgress is how much a new key of mean size advances the clock.

@@ -79,7 +79,7 @@ func New(now Tick) State { return State(now & tickMask) }
 // Unread reports whether the key has no recorded hits, so that its class is a Kind.
 func (s State) Unread() bool { return s>>classShift < rewritten }
 
-// Rewritten reports whether the key was written after an infrequent read, and has had no hit since.
+// Rewritten reports whether the key is in the class for keys that were written after an infrequent read; see Written.
 func (s State) Rewritten() bool { return s>>classShift == rewritten }
 
 // As returns the state of an unread key with its class set to kind.
@@ -112,9 +112,9 @@ func (s State) Hit(now Tick) State {
 // doesn't need the old value. A key that is only ever written loses its hits one at a time. If the result is Unread,
 // the caller must set its Kind.
 //
-// A key that is written after an infrequent read, such as a session, gets its own class. Going by its hits would score
-// it like rows in the long tail, which are less likely to be read again. Going by its Kind would score it like
-// crawlers' sessions, which are never read at all.
+// A key that is written after an infrequent read, such as a session, gets its own class, unless it has at least
+// regularHits hits. Going by its hits would score it like rows in the long tail, which are less likely to be read
+// again. Going by its Kind would score it like crawlers' sessions, which are never read at all.
 func (s State) Written(now Tick) State {
 	switch read := s&readsMask != 0; {
 	case !read && s.Hits() <= 1:
