@@ -33,9 +33,9 @@ func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text)
 }
 
-// scraper returns the user from the request's Basic authentication, or the default user, or nil if admit would reject
-// the request. Unlike admit, it creates a client only to log a wrong password, because monitoring must work while
-// clients are blocked, and must not count as a rejected connection.
+// scraper returns the user from the request's Basic authentication, or the default user, or nil if the request fails
+// access checks like admit's. Unlike admit, it creates a client only to log a wrong password, because monitoring must
+// work while clients are blocked, and must not count as a rejected connection.
 func (h *Handler) scraper(r *http.Request) *acl.User {
 	cfg, users := h.node.Config(), h.node.Users()
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
