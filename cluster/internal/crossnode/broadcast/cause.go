@@ -86,8 +86,8 @@ func ParsePast(b []byte, now time.Duration) (p Past) {
 	return p
 }
 
-// Follow adds causes to all future messages from this node. It returns the complete list of causes that those messages
-// will carry, which is immutable.
+// Follow attaches causes to this node's future messages, until they expire (see causeTime). It returns the complete
+// list of causes that the node now follows, which is immutable.
 func (h *Hub) Follow(causes []Cause, now time.Duration) []Cause {
 	all := slices.DeleteFunc(slices.Clone(h.causes), func(c Cause) bool { return now-c.Noted >= causeTime })
 	for _, c := range causes {

@@ -29,8 +29,9 @@ import (
 //	any other predecessor                             keptTime     same as above
 //	its write, in any other case                      keptTime     its own subscribers
 //
-// A message waits for its write only with "reads local". Streams that wait for each other time out after WaitTimeout. A
-// log copy also waits for the stream copy, for grace, or for keptTime if the message is unsent.
+// A message waits for its write only with "reads local", and the row with the grace timeout does not apply while it
+// does. Streams that wait for each other time out after WaitTimeout. A log copy also waits for the stream copy, for
+// grace, or for keptTime if the message is unsent.
 //
 // These terms describe a message that has a place:
 //
@@ -182,7 +183,8 @@ func (g *Merger) overtake(m *Message) {
 	}
 }
 
-// giveUpBefore publishes the log copies that precede m, and gives up on everything else that m is waiting for.
+// giveUpBefore prepares to pass m after its wait has timed out. It passes the log copies that precede m, and gives up
+// on m's predecessor. Merger.pass then gives up on m's causes.
 func (g *Merger) giveUpBefore(m *Message) {
 	if _, waits := g.awaitedCause(m); waits {
 		g.gaveUp = g.subscribers.Now()

@@ -90,7 +90,7 @@ type waiting struct {
 	asked   time.Duration // see Merger.isGone; 0 until the peers have been asked
 }
 
-// caller is a pending Await call. Each client has at most one.
+// caller is a pending Await call. WaitTimeout limits how long it waits.
 type caller struct {
 	*waiting
 	done func()

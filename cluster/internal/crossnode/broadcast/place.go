@@ -42,9 +42,10 @@ func ParsePlace(text string) (p Place, err error) {
 // clockMargin is comfortably larger than the clock skew between two members, in milliseconds.
 const clockMargin = 2000
 
-// reaches is like mark.covers(p), but also works across the last time that the log's clock was set back. A message from
-// before then has a lower index and a later time, like a message from a restarted log. The difference is that its time
-// is still in the future.
+// reaches reports whether p is at or before mark. Unlike mark.covers(p), it also works if the last time that the log's
+// clock was set back lies between them. Then p has a lower index than mark but a later time, and so does a new message
+// in a log that has restarted from scratch. To tell the two apart, reaches treats p as the older message only if its
+// time is still more than clockMargin in the future.
 func (g *Merger) reaches(mark, p Place) bool {
 	return mark.covers(p) ||
 		p.Index < mark.Index && g.log(p.Shard).rewound.covers(p) && p.Time > g.subscribers.Now()+clockMargin
