@@ -17,7 +17,7 @@ type file struct {
 	data []byte
 }
 
-// nobody is the user and group ID that the server runs as in a container.
+// nobody is the user and group ID that owns /data in the images. The plain image also runs the server as this user.
 const nobody = 65534
 
 // tarballOf returns a .tar.gz of files.
