@@ -59,8 +59,8 @@ func (c *Call) seemsQuick() bool {
 	return bytes < quickBytes
 }
 
-// noteLabor is called after a mostlyQuick command has run. If the command decompressed a value or may have updated a
-// search index, it sets Call.laborious so that the call is timed individually.
+// noteLabor is called after a mostlyQuick command has run outside a script. If the command decompressed a value or may
+// have updated a search index, it sets Call.laborious so that the call is timed individually.
 func (s *Space) noteLabor(c *Call) {
 	for i := range c.Keys {
 		st := s.store(&c.Keys[i])
@@ -109,7 +109,7 @@ func (w *stopwatch) pause(c *Call) {
 	}
 }
 
-// stop is called when a call completes, before it is counted in Batch.Ran.
+// stop is called when an individually timed call completes, before it is counted in Batch.Ran.
 func (w *stopwatch) stop(c *Call) {
 	if b := w.batch; b != nil {
 		w.pause(c)

@@ -137,7 +137,7 @@ func (it item) appendCompressed(r *resp.Reply) {
 }
 
 // borrow decodes a compressed item and passes the raw bytes to use, which must not retain them or decode other values.
-// It creates no garbage, and does not count as an access.
+// It normally creates no garbage, and does not count as an access.
 func (it item) borrow(use func(value []byte)) {
 	st := it.d.st
 	c := st.compressedRecord(it.s, st.header(it.s))

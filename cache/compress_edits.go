@@ -16,8 +16,9 @@ type edit struct {
 	extensions int // see maxExtensions
 }
 
-// An edited raw value of at least longEdit bytes becomes warm only if the pool has room for it. Otherwise it just stays
-// raw, because a full pool would compress it after every edit.
+// When a raw, cold value of at least longEdit bytes is edited, it becomes warm only if the pool has room for it.
+// Otherwise it just stays raw, because a full pool would compress it after every edit. Large hashes are exempt from
+// this limit.
 const longEdit = 16 << 10
 
 // rawWarm returns the item's warmValue if the item is raw and warm, and nil otherwise.

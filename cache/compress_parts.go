@@ -28,9 +28,9 @@ const (
 	cachedIndexThreshold = 4 << 10
 	indexOverhead        = 64
 
-	// Seek indexes and edit logs together may use an extra 1/allowancePart of the size of the warm pool, which holds
-	// decompressed values (see compress_warm.go). Edit logs may use half of that. Once the allowance is used up, new
-	// seek indexes are not cached, and edits may use only the slack in their record.
+	// Seek indexes and edit logs share an allowance of an extra 1/allowancePart of the size of the warm pool, which
+	// holds decompressed values (see compress_warm.go). Once it is used up, new seek indexes are not cached. Once edit
+	// logs alone use half of the allowance for the pool's initial size, edits may use only the slack in their record.
 	//
 	// The node allows the pool to overshoot by 3/5, which is 1/ownPart + 1/hotPart + 1/allowancePart.
 	allowancePart = 10

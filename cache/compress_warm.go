@@ -47,7 +47,7 @@ type warmValue struct {
 
 	// The remaining fields apply only to raw records.
 	spared         int32 // bytes that don't count toward maxmemory
-	length, memory int32 // value length and record size when last compressed, or 0 if never
+	length, memory int32 // value length and record size when last compressed; 0 if never, or for a large hash
 	dictionary     *dictcodec.Dictionary
 }
 

@@ -8,8 +8,8 @@ import (
 	"duva/cache/types"
 )
 
-// A container moves into its own arena (an annex) before it grows beyond annexBytes, which limits how much RENAME has
-// to copy between shard actors. Each annex has about 300 KiB of free cells.
+// A container moves into its own arena (an annex) once it has grown to about annexBytes, which limits how much RENAME
+// has to copy between shard actors. Each annex has about 300 KiB of free cells.
 const annexBytes = 4 << 20
 
 // annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners (shard actors)

@@ -107,7 +107,8 @@ func (e *collector) writeDeadline(key []byte, it item) {
 	}
 }
 
-// writeValue writes commands that set the key's value and expiration time, or delete the key if it is not mirrored.
+// writeValue writes commands that set the key's value and expiration time. They delete the key instead if it is not
+// mirrored, or if it is an extended stream that the sink does not accept.
 func (e *collector) writeValue(key []byte, it item) {
 	var digits [32]byte
 	switch {

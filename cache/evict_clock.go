@@ -36,7 +36,7 @@ func coarseStamp(at Millis) uint32 {
 }
 
 // lastUse returns an item's last access time, which may be after now if the clock was set back. The result is
-// meaningless under an LFU or LHD policy.
+// meaningless if the item's clock bits hold an LFU counter or a state of the active LHD policy.
 func (st *store) lastUse(s *place, now Millis) Millis {
 	stamp := int64(s.meta >> metaClock)
 	if stamp < fineStamps {

@@ -9,7 +9,7 @@ import "math/bits"
 // see Floor.
 //
 //	policy      class                           amount
-//	LRU         0                               the item's idle time
+//	LRU, LRM    0                               the item's idle time
 //	LFU         higher for a lower counter      the estimated number of items used at most as often
 //	LHD         0                               a time that grows with the cost of a hit
 //	random      0                               the mean idle time of the sampled items
@@ -42,7 +42,7 @@ type Victim struct {
 	ID       uint64 // unique among the node's items until the Space changes
 }
 
-// AllShards selects all of a Space's shards that this node leads.
+// AllShards selects all of a Space's shards. Space.Coldest and Space.Coldness skip those that this node doesn't lead.
 const AllShards = -1
 
 // Coldest is like Victims, for a caller that compares shards. It visits items in shard (or AllShards) whose coldness is

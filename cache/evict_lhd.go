@@ -42,7 +42,7 @@ type lhdStore struct {
 	reportUsesAt int // used instead of reportAt for accesses to existing keys
 
 	keys, bytes             int // this store's contribution to the shared model's totals
-	meanBytes, tickProgress int // derived from those totals, as of the last tick
+	meanBytes, tickProgress int // derived from those totals by publishSize
 
 	// The LHD sweep visits every item and history slot once every lhd.SweepTicks ticks. The debts are the work that is
 	// due, in units of 1/lhd.SweepTicks of a history slot or of a group of eight entries in a page.
