@@ -2,7 +2,7 @@ package cache
 
 import "duva/cache/internal/glob"
 
-// Pattern is a compiled glob pattern, for KEYS, SCAN MATCH, CONFIG GET or COMMAND LIST. It matches exactly like Redis.
+// Pattern is a compiled glob pattern, as used by KEYS, SCAN MATCH and ACL rules. It matches exactly like Redis.
 type Pattern = glob.Pattern
 
 // NewPattern compiles a pattern. It retains the slice.

@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// maxInOneRun is the most elements that a hash, set or sorted set can have without being stored as a tree.
+// maxInOneRun is an upper bound on the length of a hash, set or sorted set that is not stored as a tree.
 const maxInOneRun = 512
 
 // hashedElement is an element together with its position in scan order.

@@ -50,8 +50,8 @@ const realWorkLevel = 12
 // Cost estimates a command's work. The zero value is correct for a command that looks only at its arguments and its
 // reply, or that counts any other work as it runs (see Space.examined).
 type Cost struct {
-	before func(m meter) // charges for the keys that the command is about to read
-	after  func(m meter) // charges for the key that the command wrote
+	before func(m meter) // charges before the command runs
+	after  func(m meter) // charges after the command has succeeded
 }
 
 // CostOf returns a command's cost.
@@ -267,9 +267,9 @@ const annexLevel = 6
 // renameWork is the cost of copying a container that is just too small to have its own arena (annex).
 const renameWork = 2_000_000
 
-// rename charges for a copy unless both keys are in the same slot, because keys in different slots may belong to
-// different shard actors on some node. It ignores the spread-keys setting, which may differ between replicas before the
-// first split.
+// rename charges for copying the value, because keys in different slots may belong to different shard actors on some
+// node. It charges nothing if both keys are in the same slot. It ignores the spread-keys setting, which may differ
+// between replicas before the first split.
 func (m meter) rename() {
 	keys := m.call.Keys
 	switch it, ok := m.space.find(m.call, &keys[0]); {
@@ -359,7 +359,7 @@ func (m meter) addEntry() {
 	m.spend(scoreWork)
 }
 
-// countedNodes is the maximum number of nodes that XINFO STREAM visits.
+// countedNodes is the maximum number of nodes that XINFO STREAM is charged for.
 const countedNodes = 10_000
 
 // nodes charges for visiting a stream's nodes. The count is the same on all replicas: snapshots preserve the nodes,

@@ -100,8 +100,8 @@ func (l *ceilings) noteLength(elements int) {
 	}
 }
 
-// overfills reports whether a call that is about to start has a key whose container is full. Unlike the other ceilings,
-// this one is the same on all replicas, so it also applies to calls from a log.
+// overfills reports whether a call that is about to start has a key whose container is full. Unlike the ceilings on
+// keys and slab chunks, this one is the same on all replicas, so it also applies to calls from a log.
 func (s *Space) overfills(c *Call) bool {
 	if c.Job != nil || c.Below(elementsLevel) {
 		return false

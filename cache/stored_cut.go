@@ -105,8 +105,8 @@ func (it item) sparingDictionary() *dictcodec.Dictionary {
 	return nil
 }
 
-// pieceOf returns a compressed record or leaf as a Piece. A cell doesn't record where its compressed bytes end, so the
-// piece includes the zero padding.
+// pieceOf returns a compressed record or leaf as a Piece. Unless the value has an edit log, its cell doesn't record
+// where the compressed bytes end, so the piece includes the zero padding.
 func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) dictsnapshot.Piece {
 	b, memory := st.payload(r, vlen)
 	slot := cells.slotOf(vlen)

@@ -15,7 +15,8 @@ import (
 // traffic.
 //
 //	policy    Idle                           Freq                              Ticks
-//	LRU, LRM  seconds since the last access
+//	LRU       seconds since the last access
+//	LRM       seconds since the last write
 //	LFU                                      the counter
 //	LHD       seconds since its tick ended   the initial count plus the hits   the age
 
@@ -101,7 +102,7 @@ func (st *store) takesUse(use rdb.Use) bool {
 	return use.HasIdle && !st.lfu || use.HasFreq && (st.lfu || st.lhd != nil)
 }
 
-// setUse sets an item's clock bits from use, for which hasSlotForUse must be true.
+// setUse sets an item's clock bits from use, for which takesUse must be true.
 func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
 	switch s := it.s; {
 	case st.lfu:
