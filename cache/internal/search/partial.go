@@ -91,7 +91,7 @@ func (s *Search) adopt(partial []byte) {
 	s.add(&part)
 }
 
-// decoder reads untrusted bytes. After a read has failed, all further reads return zero values.
+// decoder reads untrusted bytes. A failed read sets damaged, which is never cleared, so one check at the end is enough.
 type decoder struct {
 	rest    []byte
 	damaged bool

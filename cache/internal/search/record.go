@@ -9,7 +9,7 @@ import "encoding/binary"
 //	TAG       for each tag: length, tag
 //	NUMERIC   for each number: its numberKey, in 8 bytes
 //	GEO       for each point: its geohash score, in 8 bytes
-//	TEXT      for each string: the output of appendWords
+//	TEXT      for each string: the output of appendWords, passed through appendChinese in a Chinese index
 //	VECTOR    nothing if it is in a vector.Store, else the components of all vectors as float32
 //
 // Lengths are varints. The record of a key that could not be indexed ends after the key.

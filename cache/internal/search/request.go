@@ -265,7 +265,7 @@ func (q *request) chooseColumns(a *arguments, returned [][]byte) {
 	q.addColumn(a, "$", "$")
 }
 
-// addColumn adds a column for source, which is a distance, a schema field, another hash field, or a JSON path.
+// addColumn adds a column for source, which is a distance, a schema field, __key, another hash field, or a JSON path.
 func (q *request) addColumn(a *arguments, source, name string) {
 	c, exists := q.column(a, strings.TrimPrefix(source, "@"), name)
 	if exists && !q.hasColumn(c.name) {

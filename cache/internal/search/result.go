@@ -34,7 +34,9 @@ type hit struct {
 	number   uint64
 	text     []byte
 
-	content   []byte // each value is encoded as appendBytes(name) followed by appendField(value)
+	// content holds appendBytes(name) followed by appendField(value) for each value. For a tabular request, it holds
+	// cells instead; see rows.go.
+	content   []byte
 	values    int
 	postponed bool // the content has not been loaded yet; see Search.postpones
 

@@ -48,7 +48,8 @@ type rowQueue struct {
 	keys [][]byte
 }
 
-// queuedCells is the number of cells at which the queue is flushed. A flush cannot be interrupted.
+// queuedCells is the number of cells at which the queue is flushed, counting at least two per row. A flush cannot be
+// interrupted.
 const queuedCells = 64
 
 // queueRow loads a match's row, either immediately or in the next batch.

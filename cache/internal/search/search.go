@@ -96,8 +96,8 @@ func (s *Search) Spend(work int) {
 	s.endSlice()
 }
 
-// endSlice loads the hits whose content was postponed if the time slice is used up, because the keyspace may change
-// before the next slice.
+// endSlice does nothing unless the time slice is used up. In that case it loads the content of the postponed hits,
+// because the keyspace may change before the next slice.
 func (s *Search) endSlice() {
 	if s.Busy() {
 		s.loadPostponed()

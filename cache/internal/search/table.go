@@ -8,8 +8,8 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// table holds the columns and steps of FT.AGGREGATE or FT.HYBRID. Every value in a row has its own column, so a step
-// that reuses a name gets a new column.
+// table holds the columns and steps of FT.AGGREGATE, FT.HYBRID or FT.TAGVALS. Every value in a row has its own column,
+// so a step that reuses a name gets a new column.
 type table struct {
 	q      *request // the request that loads the cells
 	inputs []int    // the column that each loaded cell goes to
@@ -32,12 +32,12 @@ type table struct {
 type heading struct {
 	name   string
 	column int
-	shown  int  // the column shown in the reply; differs from column for a JSON path in dialect 3
+	shown  int  // the column shown in the reply; differs from column for a JSON path in dialect 3 and later
 	whole  bool // the column holds all fields of a hash, and has no name
 }
 
 // fold pairs a column with a lowercase copy of it. As in Redis, steps see a SORTABLE hash field in lower case until it
-// is explicitly loaded with LOAD.
+// is explicitly loaded with LOAD. See field.foldsCase for the exceptions.
 type fold struct{ stored, lower int }
 
 // All rows begin with these columns.

@@ -47,7 +47,8 @@ func appendFirstLower(dst, text []byte) ([]byte, int) {
 }
 
 // appendWords appends the words of text in lower case, with wordEnd before, between and after them. A plain byte search
-// can then find a word, a phrase, a prefix or a suffix. A backslash makes the next character part of the word.
+// can then find a word, a phrase, a prefix or a suffix. A backslash makes the space or punctuation mark after it part
+// of the word.
 func appendWords(dst, text []byte) []byte {
 	dst = append(dst, wordEnd)
 	if len(text) == 0 {
@@ -80,8 +81,9 @@ func (f *field) appendTag(dst, tag []byte) []byte {
 	return appendLower(dst, tag)
 }
 
-// termKey returns the tree key for a word or tag: its first four bytes, followed by its 32-bit FNV-1a hash. Terms with
-// a common prefix are therefore adjacent, and the tree needs no dictionary. Different terms may have the same key.
+// termKey returns the tree key for a word or tag: its first four bytes, followed by its 32-bit FNV-1a hash. Terms that
+// share a prefix of up to four bytes are therefore adjacent, and the tree needs no dictionary. Different terms may have
+// the same key.
 func termKey(term []byte) uint64 {
 	hash := uint32(2166136261)
 	for _, b := range term {

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// entry maps a key (a term, a number or an expiration time) to a document. The key is split into two halves so that an
-// entry takes only 12 bytes.
+// entry maps a key (such as a term, a number or an expiration time) to a document. The key is split into two halves so
+// that an entry takes only 12 bytes.
 type entry struct{ high, low, doc uint32 }
 
 func entryOf(key uint64, doc uint32) entry { return entry{uint32(key >> 32), uint32(key), doc} }
