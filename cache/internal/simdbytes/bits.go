@@ -8,10 +8,10 @@ import (
 // avx2 enables the assembly kernels. Only tests change it.
 var avx2 = HasAVX2()
 
-// stride is the number of bytes that a bitwise kernel processes per iteration, which is four vectors.
+// stride is the size of four vectors. The length of a bitwise kernel's input is a multiple of it.
 const stride = 128
 
-// vectored returns how many of n bytes to pass to a kernel that processes step bytes per iteration.
+// vectored returns how many of n bytes to pass to a kernel: n rounded down to a multiple of step, or 0 without AVX2.
 func vectored(n, step int) int {
 	if !avx2 {
 		return 0
