@@ -23,17 +23,18 @@
 //	free   +-----------------+------------+-----+
 //	cell   | next, index + 1 | freeMark   | ... |
 //	       +-----------------+------------+-----+
-//	         4 bytes           4 bytes (in a record, the length of its value)
+//	         4 bytes           4 bytes
 //
 // Fragmentation is bounded. The end of a full chunk wastes less than one cell. An empty chunk is removed from its class
 // immediately, except that a regular class may keep a small one. If fewer than two thirds of a class's cells are in
-// use, each released cell triggers moving two records out of a sparse chunk (the victim) until that chunk is empty; see
-// evacuate. Regular classes smaller than 512 KiB are exempt.
+// use, each released cell triggers moving up to two records out of a sparse chunk (the victim) until that chunk is
+// empty; see evacuate. Regular classes smaller than 512 KiB are exempt.
 //
-// If maxmemory is set, those thresholds are seven eighths and 64 KiB, and a new chunk is about an eighth the size of
-// all the earlier ones together. The first chunks for cells larger than 1 KiB then hold one cell each, and later ones
-// are preferably whole pages. A small share of maxmemory lowers these sizes further; see [Allocator.SetShare].
+// If maxmemory is set, those numbers are seven eighths, eight records and 64 KiB, and a new chunk is about an eighth
+// the size of all the earlier ones together. The first chunks for cells larger than 1 KiB then hold one cell each, and
+// later ones are preferably whole pages. A small share of maxmemory lowers these sizes further; see
+// [Allocator.SetShare].
 //
-// Records move only during Settle and Compact, and a released cell is not reused before Settle or FreeReleased. The
-// cache calls Settle after each command, so the references and slices that a command holds stay valid while it runs.
+// Records move only during Settle and Compact, and a released cell is not reused before Settle or FreeReleased. A
+// command can therefore keep using its references and slices until one of those three methods is called.
 package slab
