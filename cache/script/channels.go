@@ -215,9 +215,9 @@ func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 	return int64(n)
 }
 
-// countsForReply reports whether subscribers are counted only for the reply, after the script ends. That is possible if
-// the script has no ChannelList and does nothing with the result of PUBLISH but return it. The count then cannot affect
-// any keys, so only the node that replies needs it. Until the script ends, it sees a placeholder; see
+// countsForReply reports whether subscribers are counted only for the reply, after the script ends. That is possible
+// only if the script has no ChannelList and does nothing with the result of PUBLISH but return it. The count then
+// cannot affect any keys, so only the node that replies needs it. Until the script ends, it sees a placeholder; see
 // Engine.countPlaceholder.
 func (e *Engine) countsForReply(script *Script) bool {
 	asks := script.facts.queries != nil && !script.facts.usesCounts && e.conditions.Channels == "" && e.scout == nil

@@ -17,7 +17,7 @@ import (
 type treatment struct {
 	allowed       bool
 	own           ownCommand           // nil if package cache runs the command
-	deterministic deterministicCommand // used in logged scripts; nil if the normal reply is deterministic
+	deterministic deterministicCommand // mainly for logged scripts; nil if the normal reply is deterministic
 	cost          cache.Cost
 
 	discount int // see discountOf
@@ -146,8 +146,8 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 // find looks up a command that the script calls. It returns nil if the command is unknown.
 //
 // A logged script cannot use commands and options from later levels than its entry. It must get the same error as on a
-// replica that runs an older release, because it could store that error in a key. If the script fails after such a
-// command, the client is told the real reason, which is saved in e.tooNew.
+// replica that runs an older release, because it could store that error in a key. If the script fails and such a
+// command was its last one, the client is told the real reason, which is saved in e.tooNew.
 func (e *Engine) find(args [][]byte) *cache.Command {
 	cmd := e.store.Table.Find(args)
 	level := int(e.call.Level)

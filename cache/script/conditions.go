@@ -144,7 +144,7 @@ type Rights interface {
 // Denial describes why a user may not run a command that a script called.
 type Denial struct {
 	Of     Denied
-	Object string // the name of the command, the key or the channel
+	Object string // what was refused, such as the name of the command or key
 }
 
 // Denied is the kind of object that a user may not access.

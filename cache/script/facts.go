@@ -108,8 +108,8 @@ func behaviorsOf(cmd *cache.Command, options bool) (h behaviors) {
 	return 0
 }
 
-// Unbounded reports whether row runs a script whose running time is unbounded. Other scripts have no loops, and take
-// time proportional to the size of the strings that they read and write.
+// Unbounded reports whether row runs a script whose running time may be unbounded. Other scripts have no loops, and
+// take time proportional to the size of the strings that they read and write.
 func Unbounded(row *cache.Command, args [][]byte) bool {
 	s, _ := Of(row)
 	return s != nil && s.facts.may(runsUnbounded, args)

@@ -52,8 +52,9 @@ func (e *Engine) beginGrowth() {
 	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
 	g.bound = usable // for the error message
-	// maxReply limits the size of a command's reply. Replicas may truncate a longer reply at different lengths, but
-	// what remains still exceeds the script's memory, so they all abort the script.
+	// maxReply limits the size of a command's reply. Replicas may truncate a longer reply at different lengths. That
+	// cannot make them diverge: even the truncated reply is too large for the script's memory, so every replica aborts
+	// the script.
 	maxReply := limits.Bytes
 	g.peakRoom, g.reported = g.Room(), 0
 	if g.peakRoom != 0 {

@@ -115,7 +115,7 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 	}
 }
 
-// Work charged for a command that Store.Server answers.
+// Work charged by askServer.
 const (
 	serverWork cache.Work = 200_000 // flat price below discountLevel, and the cap on the discounted price
 

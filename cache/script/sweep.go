@@ -11,9 +11,9 @@ import (
 	"duva/resp"
 )
 
-// A sweep is a script call without KEYS that scans for keys and deletes them. At level 10, a sharded cluster runs it
-// once per shard; for later levels, see sweep_single.go. Each per-shard run, or part, is routed by an added key called
-// its anchor (see anchor.go), which starts with sweepAnchor:
+// A sweep is a script call without KEYS that scans for keys, typically to delete them. At level 10, a sharded cluster
+// runs it once per shard; for later levels, see sweep_single.go. Each per-shard run, or part, is routed by an added key
+// called its anchor (see anchor.go), which starts with sweepAnchor:
 //
 //	EVAL text 0 page:*   ->   EVAL \x7ftext 1 \x7fsweep{3560} page:*, ...
 //
@@ -178,8 +178,8 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 }
 
 // endSweep appends a part's report, except for the result. It returns an error to send instead of the result, or "".
-// For a forecast, it only reports whether a split would break the script. failed is true if the script ended with an
-// error.
+// For a forecast, it appends nothing, and calls Engine.stray if a split could break the script. failed is true if the
+// script ended with an error.
 func (e *Engine) endSweep(results []lua.Value, failed bool) (errText string) {
 	p, out := e.sweep, e.call.Reply
 	if p.cursor != "" && !failed {
@@ -258,7 +258,8 @@ func (e *Engine) inTaggedSlot(pattern []byte) bool {
 	return leadingTag(pattern) != nil && e.scansFor(pattern)
 }
 
-// scansFor reports whether the script's scans cover key.
+// scansFor reports whether key is in the slot of Engine.tagged or, if that is nil, matches a pattern that the script
+// has scanned for.
 func (e *Engine) scansFor(key []byte) bool {
 	if layout := e.space.Layout(); e.tagged != nil {
 		return layout.Slot(key) == layout.Slot(e.tagged)

@@ -43,7 +43,7 @@ var kindOfReads = map[string]string{
 	"zrange": "zset", "zrevrange": "zset", "zrangebyscore": "zset",
 }
 
-// sizeReads maps each type to the command that counts its elements.
+// sizeReads maps each collection type to the command that counts its elements.
 var sizeReads = map[string]string{"list": "llen", "set": "scard", "hash": "hlen", "zset": "zcard", "stream": "xlen"}
 
 // removals maps a write to the read from which its reply can be derived.

@@ -66,8 +66,8 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // key order is unspecified
 }
 
-// failsInParts reports whether the keys known so far prove that the script cannot be run separately on subsets of its
-// keys. One of the subsets tried is a single key, which exposes a script that checks how many keys it has found.
+// failsInParts reports whether the keys known so far indicate that the script cannot be run separately on subsets of
+// its keys. One of the subsets tried is a single key, which exposes a script that checks how many keys it has found.
 func (s *SingleSweep) failsInParts(whole *trial) bool {
 	if whole.guessed { // only the keys whose details have arrived can prove anything
 		whole = s.tryWithout(func(k *sweptKey) bool { return k.known < k.wanted })

@@ -157,7 +157,7 @@ func (s *SingleSweep) Advance(room int64) {
 func (s *SingleSweep) Held() int64 { return s.held }
 
 // explore runs a trial and requests whatever it was missing. If nothing was missing, or the sweep has reached a limit,
-// it chooses the strategy.
+// it chooses the strategy, unless the trial must first be repeated with onePage set.
 func (s *SingleSweep) explore() {
 	for q, keys := range s.lists {
 		slices.SortFunc(keys, func(a, b *sweptKey) int { return strings.Compare(a.name, b.name) })
@@ -266,8 +266,8 @@ func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
 }
 
 // redoWithoutVanished repeats the trial whose writes were applied, this time without the vanished keys, and requests
-// any additional writes. The sweep fails if the new trial is unusable, omits a write that was already applied, or needs
-// more writes when the trial limits are used up.
+// any additional writes. The sweep fails if the new trial is unusable, changes the writes to a key that was already
+// written, or needs more writes when the trial limits are used up.
 func (s *SingleSweep) redoWithoutVanished(done *trial) {
 	s.vanished = false
 	t := s.tryWithout(func(k *sweptKey) bool { return k.vanished })
