@@ -85,7 +85,7 @@ func (f Facts) Meet(c *Contact) (_ Order, refusal string) {
 		"start the one that should join with an empty directory"
 }
 
-// Duties are the reasons for which CLUSTER RESET may have to wait.
+// Duties holds what Reset needs to know in addition to the Facts.
 type Duties struct {
 	Holds   bool // the node has a replica of a shard
 	Votes   bool // the node is a voter in some group

@@ -44,7 +44,7 @@ type Address struct {
 
 // Verdict is the decision on whether to admit a process. The zero value accepts it. Nodes exchange verdicts as JSON.
 type Verdict struct {
-	Pending bool   `json:",omitempty"` // it is not known yet whether the earlier process has exited
+	Pending bool   `json:",omitempty"` // no verdict yet; for example, the earlier process may still be running
 	Refusal string `json:",omitempty"` // the reason why the process must stop
 }
 
