@@ -16,7 +16,7 @@ const (
 	ItsKeys                                   // the shards of the keys or slot in its arguments
 
 	Audited   // deletes or copies many keys, reveals other clients' commands, or changes the server
-	Inspects  // shows the server's state, and changes nothing
+	Inspects  // changes nothing; most such commands show the server's state
 	Converses // doesn't send exactly one reply, or sends messages after it
 	Tokenless // uses its own lock or an immutable view, so a script can run it outside the node's actor
 
