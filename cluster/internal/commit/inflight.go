@@ -27,7 +27,7 @@ type inFlightTimes struct {
 	oldest   int               // index of the oldest element in trips
 	sum      time.Duration     // sum of trips
 	trip     time.Duration     // estimated network round trip; 0 if the nodes are nearby or trips vary a lot
-	unprobed int               // entries since the last read index that delayed writes and took minRemoteTrip or more
+	unprobed int               // entries that delayed writes and took at least minRemoteTrip, since the last read index
 	commit   time.Duration     // moving average of the time to commit an entry
 
 	proposed, asked time.Duration // when the last entry and the last read index were sent

@@ -15,8 +15,8 @@ const (
 	EntryBytes = 1 << 20 // size limit for an entry's commands; one large write or transaction may exceed it
 
 	// Patience is the timeout after which batches fail if the log keeps rejecting them. With Ports.Submits,
-	// SubmitPatience applies instead. It is also the timeout for a submitted entry's outcome, multiplied for very large
-	// entries.
+	// SubmitPatience applies instead. SubmitPatience is also the timeout for a submitted entry's outcome, multiplied
+	// for very large entries.
 	Patience       = time.Second
 	SubmitPatience = 5 * time.Second
 )
@@ -94,7 +94,7 @@ type Pipeline struct {
 // Start initializes a Pipeline. Its Ports must already be set.
 func (p *Pipeline) Start(x *Executor) { p.executor, p.most, p.writer.Make = x, EntryBytes, p.Make }
 
-// SetPreamble adds an entry.Preamble with these arguments to all future entries.
+// SetPreamble adds an entry.Preamble with these arguments to all future entries that this Pipeline builds from writes.
 func (p *Pipeline) SetPreamble(args [][]byte) {
 	p.preambleArgs, p.preamble = args, resp.AppendCommand(nil, append([][]byte{[]byte(entry.Preamble.Name)}, args...)...)
 }
@@ -181,7 +181,8 @@ func (p *Pipeline) Retry() {
 	}
 }
 
-// ReturnWaiting sends back every batch that is not part of an entry or read index in flight.
+// ReturnWaiting sends back the queued writes and reads, including paused reads. It does not affect batches that are
+// ready to run, or that are part of an entry or read index in flight.
 func (p *Pipeline) ReturnWaiting() {
 	p.back.add(&p.writes)
 	p.back.add(&p.reads)

@@ -141,8 +141,8 @@ type Hook interface {
 	Park(r *Request) bool
 	Forget()
 
-	// Closed is called when an entry has been built. Ended is called when an entry from any node has been applied, or
-	// when an entry from this Pipeline is known never to be.
+	// Closed is called when an entry has been built. Ended is called when an entry from any node has been applied or
+	// turns out to be void (see script_texts.go), or when an entry from this Pipeline is known never to be applied.
 	Closed(id uint64)
 	Ended(id uint64, applied bool)
 
