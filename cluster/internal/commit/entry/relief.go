@@ -14,7 +14,7 @@ type Relief uint8
 const (
 	NoRelief Relief = iota // the write may add data
 	Deletes                // it needs no memory, so it would also be allowed at maxmemory
-	Empties                // it deletes all keys of a database or shard
+	Empties                // it deletes all keys of a database, shard or slot
 )
 
 var emptyingRows = [...]*cache.Command{row("flushall"), row("flushdb"), row(cache.ClearShard.Name)}

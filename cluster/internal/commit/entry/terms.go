@@ -10,8 +10,8 @@ import (
 	"duva/resp"
 )
 
-// Header holds the feature level and the settings under which an entry's commands run. The leader chooses them for all
-// replicas, and writes them as the entry's first command:
+// Header holds the feature level and the settings under which an entry's commands run. The node that builds the entry
+// chooses them for all replicas, and writes them as the entry's first command:
 //
 //	LEVEL n [FULL] [NODES limit] [BLOOM rate capacity] [IDMP seconds names]
 //
@@ -20,7 +20,7 @@ type Header struct {
 	Level int
 	Full  bool // no memory was left; see cache.Call.Full
 
-	Streams cache.StreamSettings // from the leader's configuration
+	Streams cache.StreamSettings // from the configuration of the node that built the entry
 	Bloom   cache.BloomDefaults  // likewise; not encoded below level.BloomDefaults
 }
 

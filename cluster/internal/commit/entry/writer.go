@@ -36,7 +36,8 @@ type Writer struct {
 	// Make returns an empty slice with capacity for an entry of n bytes. If it is nil, each entry is newly allocated.
 	Make func(n int) []byte
 
-	// Timing is written to the next entry, from level.Timing on. Finish clears it.
+	// Timing becomes the next entry's TIMING record, unless it is zero. The caller must leave it zero below
+	// level.Timing. Finish clears it.
 	Timing Timing
 
 	// Bound and Spare are the memory limits for all writes in the next entry (see cache.Call.Bound), from level.Budget
@@ -61,7 +62,7 @@ type Writer struct {
 	number [20]byte // likewise
 }
 
-// Measure returns the encoded length of c in the next entry, and the most bytes that its control records may add.
+// Measure returns the encoded length of c in the next entry, and an estimate of the bytes that its control records add.
 func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	if c.DB != 0 {
 		extra = selectBytes
@@ -161,15 +162,17 @@ func appendCommand(dst []byte, args [][]byte) []byte {
 
 var boundName, pastName = []byte(boundRow.Name), []byte(pastRow.Name)
 
-// checksBound reports whether c is subject to its Bound even below level.Budget. From that level on, all writes are.
+// checksBound reports whether c may be subject to its Bound even below level.Budget. From that level on, all writes
+// are.
 func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
 
-// Skip reserves a microsecond of the Timing for a script that runs between the writes, but is not logged.
+// Skip accounts for a script that is not logged, such as a read-only one. Such a script still uses a microsecond of the
+// Timing, so Call writes a SKIP record before the next logged script.
 func (w *Writer) Skip() { w.skipped++ }
 
 const checkpoint = "*1\r\n$5\r\ncheck\r\n"
 
-// Checkpoint adds a CHECK record, at which the entry stops if its scripts have run too long.
+// Checkpoint adds a CHECK record, at which the entry stops if its scripts have used too much time or memory.
 func (w *Writer) Checkpoint() { w.data = append(w.data, checkpoint...) }
 
 // BeginTxn begins a transaction. Unless index is 0, the transaction runs only if the entry has this index in the log.
@@ -205,8 +208,8 @@ func (w *Writer) Finish() []byte {
 // maxRetainedArgs is the largest capacity of Writer.args that is kept for the next entry.
 const maxRetainedArgs = 64
 
-// argsOf returns the arguments to log for c, in an entry whose TEXTS record holds texts. They are valid until the next
-// call to argsOf.
+// argsOf returns the arguments to log for c. texts lists the scripts that a call may refer to by their index in the
+// TEXTS record. The result is valid until the next call to argsOf.
 func (w *Writer) argsOf(c *cache.Call, texts []*script.Source) [][]byte {
 	if s, _ := script.Of(c.Cmd); s == nil {
 		return c.Args
