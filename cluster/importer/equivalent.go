@@ -9,7 +9,8 @@ import (
 // equivalent translates a command from the source into commands that have the same effect on this server, and appends
 // them. name must be lowercase. Most commands are appended unchanged.
 //
-// A source replicates only commands that changed something, so their conditions were true there and are dropped.
+// A source replicates only commands that changed something, so a condition such as SET's NX was true there, and can be
+// dropped.
 func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 	if len(args) < 2 {
 		return append(to, args)
@@ -54,7 +55,7 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 		if _, fields, ok := cutList(args[2:], "fields", 1); ok {
 			args = append(command("HDEL", key), fields...)
 		}
-	case "pfcount", "script": // these only fill caches
+	case "pfcount", "script": // these only affect caches
 		return to
 	case "xadd", "xtrim":
 		return appendStreamChange(to, args)

@@ -163,8 +163,9 @@ func (p *Plan) noteDeadline(k place, deadline cache.Millis) error {
 	return nil
 }
 
-// swap handles a SWAPDB. Keys that are set aside are copied in both databases, because later commands may already have
-// set them aside under their new database.
+// swap handles a SWAPDB. A key that is set aside in one of the two databases is set aside in the other one too. We
+// cannot simply move it, because a command after the SWAPDB may have set it aside, in which case its database is
+// already correct.
 func (p *Plan) swap(a, b int) error {
 	p.deadlines[a], p.deadlines[b] = p.deadlines[b], p.deadlines[a]
 	for _, k := range p.Aside() {

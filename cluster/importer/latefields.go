@@ -22,8 +22,8 @@ func (p *Plan) mayMissFields(cmd *cache.Command, args [][]byte, k place, now cac
 	if first, ok := p.deadlines[k.db][k.fields().hash]; !ok || first > now {
 		return false
 	}
-	// Setting fields is safe unless the key has a deadline. If all fields expired here, that deadline was lost with the
-	// key.
+	// Setting fields is safe unless the command has KEEPTTL, or the key has a deadline. If all fields expired here,
+	// that deadline was lost with the key.
 	_, expires := p.deadlines[k.db][k.hash]
 	switch cmd.Name {
 	case "hdel":

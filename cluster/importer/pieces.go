@@ -14,8 +14,9 @@ const elementBytes = 80
 
 // Staging lets a Dump create large containers atomically, by building them in pieces under a temporary name.
 type Staging struct {
-	File    *io.SectionReader       // the Dump's file, from which these containers are read again
-	Above   int                     // only containers larger than this many bytes are built in pieces
+	File *io.SectionReader // the Dump's file, from which these containers are read again
+	// A container is only built in pieces if its decoded elements take more than this many bytes of memory.
+	Above   int
 	Longest int                     // the longest element that a command can add; longer ones need RESTORE
 	Name    func(key []byte) []byte // returns the temporary name
 
