@@ -9,7 +9,7 @@ import (
 	"duva/resp"
 )
 
-// engine wraps a keyspace like a server's, in which values are measured.
+// engine measures the memory of values by loading them into a private keyspace, of the same kind as a server's.
 type engine struct {
 	space *cache.Space
 	reply resp.Reply
@@ -108,7 +108,9 @@ func tableBytes(keys, expiring int64) float64 {
 	e := newEngine(1)
 	var items cache.Items
 	var name []byte
-	var sizes [2]int // the table's size after each half of the keys; the difference excludes the fixed overhead
+	// The keys are loaded in two equal batches, and sizes holds the table's size after each. The difference between
+	// them is the cost of one batch, without the table's fixed overhead.
+	var sizes [2]int
 	for half := range int64(len(sizes)) {
 		for i := range modelled {
 			var deadline cache.Millis

@@ -14,7 +14,8 @@ var (
 	refusedCommands = []string{"failover"}
 	refusedByLHD    = []string{"object|idletime", "object|freq"}
 
-	// Duva does not support these commands, but they usually come from tools rather than applications.
+	// These commands usually come from tools rather than applications, so they get a note instead of being listed as
+	// unsupported.
 	topologyCommands = []string{"replicaof", "slaveof", "migrate", "restore-asking", "cluster|setslot"}
 	// Strings built with these commands stay uncompressed.
 	buildingCommands = []string{"append", "setrange", "setbit", "bitfield"}

@@ -65,7 +65,7 @@ func (r *Result) summary() []string {
 		lines = append(lines, "This excludes the keys that Duva cannot store.")
 	}
 	const emptyServer = 1 << 20         // what Redis reports without any keys
-	const tinyServer = 20 * emptyServer // above this size, emptyServer is lost in the rounding
+	const tinyServer = 20 * emptyServer // below this size, emptyServer is more than 5% of the total
 	muchOverhead := source.overhead > max(2*emptyServer, source.used/10)
 	if muchOverhead {
 		const format = "Of the %s, %s is in buffers and other overhead, not in keys. The Duva estimate excludes it."

@@ -11,7 +11,7 @@ import (
 // The Redis settings that an application can notice, apart from the memory limit, eviction policy and persistence. All
 // other settings concern the machine, replication or Redis internals.
 var (
-	// keptSettings have the same effect and the same default in Duva.
+	// keptSettings are supported by Duva, with the same defaults as in Redis.
 	keptSettings = strings.Fields(`notify-keyspace-events timeout tcp-keepalive proto-max-bulk-len
 		client-query-buffer-limit client-output-buffer-limit maxmemory-clients maxmemory-samples lfu-log-factor
 		lfu-decay-time hz tracking-table-max-keys stop-writes-on-bgsave-error acl-pubsub-default
