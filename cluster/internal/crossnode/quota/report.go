@@ -22,7 +22,7 @@ type Report struct {
 	Evicts     bool           // one of the node's shards has keys that can be evicted
 	Urgent     bool           // asks the peers to report now, for example because writes are waiting for room
 	NoEviction bool           // the node's policy is noeviction
-	Rows       []Row          // one per shard that the node holds, in shard order
+	Rows       []Row          // one per shard that the node holds or leads, in slot order
 }
 
 // Row is the part of a report about one shard.
