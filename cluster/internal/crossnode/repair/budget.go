@@ -15,7 +15,8 @@ const (
 	handOver = 50 * time.Microsecond
 
 	// A slice that takes longer than slowestSlice, plus slowestByte for each byte, is assumed to have been interrupted,
-	// and the excess is not charged. Otherwise, pausing the process for a minute would stop comparisons for hours.
+	// and the excess is not charged. Otherwise, pausing the process for a minute would stop comparisons for 100
+	// minutes.
 	slowestSlice = time.Millisecond
 	slowestByte  = 10 * time.Nanosecond
 )
