@@ -8,8 +8,8 @@
 //	... dropped |== block ==|== block ==|== block ==|
 //	            |<-------- Limits.Backlog --------->|     a replica that reconnects can resume within this part
 //
-// A write never waits for a reader. Blocks are retained for a slow reader up to Limits.Reader, after which the reader
-// is closed.
+// A write never waits for a reader. Blocks are retained for a slow reader until it lags too far (see Limits.Reader),
+// and then the reader is closed.
 //
 // # Design
 //

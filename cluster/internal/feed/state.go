@@ -72,7 +72,7 @@ func (f *Feed) State() State {
 	return s
 }
 
-// Behind returns how many bytes the slowest replica has yet to acknowledge.
+// Behind returns how many of the retained bytes the slowest replica has yet to acknowledge.
 func (s State) Behind() (bytes int64) {
 	for _, l := range s.Links {
 		bytes = max(bytes, s.End-max(l.Offset, s.First))
