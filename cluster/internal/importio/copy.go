@@ -17,8 +17,9 @@ import (
 const copyBatchSize = 128
 
 // copyKeys copies the current values of keys from the source. The argument read is the command to use, readDump or
-// readText. sourceTimeout applies to each key separately. With force, a key whose value this server cannot store is
-// left unchanged instead of causing an error.
+// readText. sourceTimeout applies to each key separately. A value of an unknown type causes an error, with two
+// exceptions: if the target has SkipUnknown, the key is deleted locally (see leaveOut), and otherwise force leaves it
+// unchanged.
 func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, force bool) error {
 	c.Out = c.Out[:0]
 	for _, key := range keys {

@@ -276,8 +276,8 @@ func (k *dumpKeeper) keepOther(dump string) error {
 	return nil
 }
 
-// keep gives a Redis dump a second name if it must be preserved. Using a hard link means that the directory is never
-// without a dump.
+// keep preserves a Redis dump under another name if necessary. It tries a hard link first, so that the directory is not
+// left without a dump, and renames the file if that fails.
 func (k *dumpKeeper) keep(dump string) error {
 	if _, stamp := inspectDump(dump); stamp == "" || stamp == k.loaded {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The settings that FINISH uses to make the source reject all writes with -NOREPLICAS.
+// The setting names and the value that FINISH uses to make the source reject all writes with -NOREPLICAS.
 const (
 	minReplicas = "min-replicas-to-write"
 	maxLag      = "min-replicas-max-lag" // 0 disables min-replicas-to-write

@@ -54,7 +54,8 @@ func (m *importing) checkPermission(command string) error {
 }
 
 // forbids reports whether a job from the stream must be dropped because the user lacks permission. Dropping a library
-// or index definition makes FINISH fail, but dropping a message does not. The caller must hold m.mu.
+// or index definition makes FINISH fail unless it has FORCE, but dropping a message does not. The caller must hold
+// m.mu.
 func (m *importing) forbids(job importer.Job) bool {
 	if m.rights(job.Args) {
 		return false

@@ -12,7 +12,7 @@ type Existing uint8
 
 // The values of Existing.
 const (
-	Refuse  Existing = iota // fail without changing anything
+	Refuse  Existing = iota // fail without changing anything; libraries, however, are not checked in advance
 	Replace                 // overwrite it
 	Skip                    // keep it, even if a client creates the key during the restore
 )
