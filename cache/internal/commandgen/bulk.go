@@ -9,8 +9,8 @@ import (
 // Many commands take a different code path for a long argument list, and values change their encoding at certain sizes.
 // This file generates steps that cross those thresholds within a single command.
 
-// bulkCounts lists the argument list lengths to try. They straddle the thresholds, which are powers of two, and 100 for
-// stream nodes.
+// bulkCounts lists the argument list lengths to try. Most of them are at or next to a threshold. The thresholds are
+// powers of two, apart from the limit of 100 entries in a stream node.
 var bulkCounts = []int{2, 17, 33, 65, 101, 127, 128, 129, 255, 257, 511, 512, 513, 1025, 1500, 4100}
 
 // NewBulk is like New, but many of the generator's steps contain commands with up to thousands of arguments.

@@ -78,7 +78,8 @@ func (b *builder) value(a cache.Argument) string {
 	return b.element()
 }
 
-// valueInGroup returns a value for an argument whose meaning depends on the type of the key, and "" for all others.
+// valueInGroup returns a value for an argument whose meaning depends on the type of the key. It returns "" if the
+// argument should get a generic value instead.
 func (b *builder) valueInGroup(a cache.Argument) string {
 	is := func(group, names string) bool {
 		return b.row.Group == group && strings.Contains(" "+names+" ", " "+a.Name+" ")
