@@ -2,9 +2,9 @@ package dictcodec
 
 import "slices"
 
-// DecodePrefix decodes only the start of a value, reusing buffer if it is large enough. The callback need receives the
-// bytes decoded so far and returns how many are required. It is called again until that many have been decoded. The
-// result may be longer than required. src must have been produced by Encode or validated by Check.
+// DecodePrefix decodes only the start of a value, reusing buffer if it is large enough. The callback receives the bytes
+// decoded so far and returns how many are required. It is called again until that many have been decoded. The result
+// may be longer than required. src must have been produced by Encode or validated by Check.
 func (d *Dictionary) DecodePrefix(buffer, src []byte, length int, need func(prefix []byte) int) []byte {
 	prefix, bit := buffer[:0], uint(0)
 	for {
