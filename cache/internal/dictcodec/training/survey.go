@@ -137,8 +137,9 @@ func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	return all
 }
 
-// inherited returns the dictionary that choice returns for most of the family's bytes, or nil. It asks about each pick
-// rather than looking up the family's previous dictionary, because the prefixes may differ from one survey to the next.
+// inherited returns the dictionary that choice returns for the largest share of the family's bytes, or nil. It asks
+// about each pick rather than looking up the family's previous dictionary, because the prefixes may differ from one
+// survey to the next.
 func (f *family) inherited(choice func(Item) *dictcodec.Dictionary) (best *dictcodec.Dictionary) {
 	votes := map[*dictcodec.Dictionary]float64{}
 	for _, p := range f.picks {

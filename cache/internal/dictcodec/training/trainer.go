@@ -35,8 +35,9 @@ const (
 )
 
 // The encoder stalls on memory when the tables of all dictionaries don't fit in the CPU cache. So a text of smallText
-// bytes is preferred, unless a larger one saves at least largeGain of the stored bytes. This applies only with
-// Activity.AllKeys. Without it, worse compression would make the server reject writes sooner.
+// bytes is preferred, unless a larger one saves at least largeGain of the stored bytes, and enough to pay for its own
+// extra size. This applies only with Activity.AllKeys. Without it, worse compression would make the server reject
+// writes sooner.
 const (
 	smallText = 16 << 10
 	largeGain = 0.04
@@ -193,7 +194,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 	return true
 }
 
-// train gives a family a new dictionary if that saves more memory than it costs.
+// train builds a dictionary from the samples, and gives it to the family if that is worthwhile. See offer.
 func (t *Trainer) train(f *family, pause func()) {
 	if len(t.samples) < minSamples {
 		return
