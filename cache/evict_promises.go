@@ -10,12 +10,13 @@ import (
 // LHD makes two guarantees, whatever its model predicts. A key is kept until a quarter of the memory has been written
 // since its last access. A key with a small prefix (one that uses little memory) is kept until all of the memory has
 // been written, which is at least as long as under LRU. Keys under either guarantee are called protected. They are
-// evicted only if a search finds no others, and then in LRU order.
+// evicted only if a search finds no others, and then in LRU order. As an exception, an old key that only its prefix
+// protects may be evicted in place of a collection; see evict_collections.go.
 
 const (
 	// searchRounds limits how many rounds of samples a search draws while it finds only protected keys.
 	searchRounds = 8
-	// If searchRounds rounds find only protected keys, all keys are probably protected. The next restedSearches
+	// If searchRounds rounds find only protected keys, all keys are probably protected. Up to restedSearches later
 	// searches then give up at the first round that finds no others.
 	restedSearches = 128
 	// carefulSearches is how many searches check the prefix of every promising candidate, once a candidate has turned

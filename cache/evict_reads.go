@@ -17,8 +17,8 @@ import (
 // read that changes the key's LFU counter or its minute, with the new counter. Under LHD, it has each read that changes
 // the key's state, with a counter of 0, and each miss on an evicted key, with missedRead as the counter.
 
-// missedRead is the counter value that marks a miss. It is too low to affect a replica that uses LFU. A replica that
-// uses LRU treats it as a hit.
+// missedRead is the counter value that marks a miss. It is so low that it has little effect on a replica that uses LFU.
+// A replica that uses LRU treats it as a hit.
 const missedRead = 1
 
 // readList holds a store's reads since the last call to Space.TakeReads.
@@ -140,7 +140,7 @@ type heardRead struct {
 }
 
 // parse sets r to the first read in list, and returns the rest. It returns nil if list does not begin with a complete
-// read.
+// read, or if that read's database number is out of range.
 func (r *heardRead) parse(st *store, list []byte) (rest []byte) {
 	read, key, rest := CutRead(list)
 	db, _ := binary.Uvarint(read)

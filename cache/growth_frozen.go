@@ -161,7 +161,8 @@ func (b *level8Budget) run(s *Space, c *Call, cost Cost, replaced int64) bool {
 
 // level9Budget differs from scriptBudget when the keyspace is so large that only the server's reserve is left (the
 // ceiling), or when the log entry is far over its memory bound (overdrawn). It then rejects the first write of a script
-// that looks like a producer, meaning one that adds data before it has read any element of a key.
+// that looks like a producer, meaning one that adds data before it has read any element of a key. A script in a
+// transaction is rejected only if the entry is overdrawn.
 type level9Budget struct {
 	scriptBudget
 	refuses bool

@@ -18,8 +18,8 @@ const (
 	deleteSamples = 64
 	trimSamples   = 8
 
-	// Most queue and rate limiter scripts trim a key. If a script may still add more than tightRoom bytes, sampling the
-	// key to credit what was trimmed isn't worth the time.
+	// Most queue and rate limiter scripts trim a key. If a script's room exceeds tightRoom bytes, sampling the key to
+	// credit what was trimmed isn't worth the time.
 	tightRoom = 256 << 20
 )
 
@@ -88,7 +88,7 @@ func (t *Tally) beginNet(s *Space, c *Call) {
 	t.noteOld(s, c)
 }
 
-// takesOut reports whether the command removes data and returns or moves it, like LPOP and LMOVE.
+// takesOut reports whether the command reads and removes data from its first key, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }
 
 // deletedBy estimates the size of the values that a call is about to delete. If the call has several keys, values below

@@ -87,7 +87,7 @@ type scriptBudget struct {
 
 func (b *scriptBudget) begin(g *Gain, script *Call, bound Mebibytes) {
 	reserveIsUsedUp := b.takeShare(g, script, bound)
-	// Even the smallest room fits the arguments twice, because a queue may store a result both in the job and in an
+	// Each room that is set here fits the arguments twice, because a queue may store a result both in the job and in an
 	// event.
 	switch {
 	case b.entryIsOverdrawn(): // a transaction may have thousands more scripts, so give each very little

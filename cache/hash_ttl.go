@@ -13,8 +13,8 @@ import (
 // deleted. Other hashes therefore pay nothing for field TTLs. Commands never see an expired field, and a hash with no
 // live fields does not exist; see item.due.
 //
-// This file has the read-only operations on such hashes. hash_ttl_editor.go modifies them, and hash_ttl_sweep.go
-// deletes their expired fields.
+// This file has the read-only operations on such hashes, and their entry in the kinds table. hash_ttl_editor.go
+// modifies them, and hash_ttl_sweep.go deletes their expired fields.
 //
 // A dump stores an expiring hash that has no deadlines left as a large plain hash. Replicas may therefore disagree on
 // the kind, and no command's effect may depend on it.
@@ -167,8 +167,8 @@ func (e *elementScan) scanLiving(s *Space, c *Call, h *types.ExpiringHash, visit
 	})
 }
 
-// The following functions implement the expiring hash's entry in the kinds table. They include expired fields, because
-// those are deleted through the log on all replicas.
+// The following functions, apart from formAt, implement the expiring hash's entry in the kinds table. They include
+// expired fields, because those are deleted through the log on all replicas.
 
 func expiringHashForm(v *types.Container) rdb.Type { return formAt(v.AsExpiringHash(), 0) }
 

@@ -5,8 +5,8 @@ import (
 	"duva/resp"
 )
 
-// Search is a running FT.SEARCH or FT.INFO. It visits shards in any order, in slices, so that other commands run in
-// between:
+// Search is a running FT.SEARCH or FT.INFO, or one round of a Query. It visits shards in any order, in slices, so that
+// other commands run in between:
 //
 //	q, err := index.Search(args, nil)
 //	for _, shard := range shards {
@@ -37,8 +37,8 @@ func (x *Index) Search(args [][]byte, readable func(key []byte) bool) (*Search, 
 	return x.SearchRound(args, nil, readable)
 }
 
-// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE or FT.HYBRID. It runs in rounds, each of which merges the results
-// of [Index.SearchRound] from all shards. See [Space.Answer].
+// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE, FT.HYBRID or FT.TAGVALS. It runs in rounds, each of which merges
+// the results of [Index.SearchRound] from all shards. See [Space.Answer].
 type Query = search.Query
 
 // QueryCursor holds the rows of a Query that have not been read yet.

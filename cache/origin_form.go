@@ -30,7 +30,8 @@ type OriginForms interface{ Form(key []byte) OriginForm }
 const originFormLevel = 5
 
 // Refusal returns the error reply if the call would give its i-th key a value that f does not allow, and "" otherwise.
-// If s is nil, calls whose result depends on current values are allowed.
+// If s is nil, calls whose result depends on current values are allowed. Whether a hash command such as HEXPIRE may set
+// field TTLs is decided by FieldGuard instead.
 func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
 	if f == 0 || !c.InZero(i) || !c.Alters(i) || f.allows(s, c, i) {
 		return ""
