@@ -142,8 +142,9 @@ type claim struct {
 	gone     []stream.ID      // pending entries that no longer exist
 }
 
-// take claims a pending entry for the consumer and appends it to the reply, unless the entry has not been idle for long
-// enough. If the entry no longer exists, it is removed from the pending list instead.
+// take claims a pending entry for the consumer and appends it to the reply. It skips an entry that has not been idle
+// for long enough, unless the entry is forced or released. If the entry no longer exists, it is removed from the
+// pending list instead.
 func (l *claim) take(c *Call, p stream.Pending, forced bool) {
 	c.Spend(module.ScoreWork)
 	e, exists := l.Find(p.ID)

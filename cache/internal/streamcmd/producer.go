@@ -28,7 +28,7 @@ const ErrOtherEntry = "ERR IID already exists for this producer with a different
 // message holds XADD's IDMP or IDMPAUTO option.
 type message struct {
 	producer []byte // nil if the command has neither option
-	name     []byte // nil if the name is derived from the fields
+	name     []byte // with IDMPAUTO, nil until XAdd derives it from the fields
 }
 
 // parse parses the option's values, and returns an error message or "".
