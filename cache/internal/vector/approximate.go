@@ -11,8 +11,8 @@ const (
 	groupDocs  = pageDocs / 2
 )
 
-// skip is a NaN that is used as the estimate for a document that has no vector or has already been compared exactly.
-// Every comparison with it is false.
+// skip is a NaN that is used as the estimate for a document that has no vector or has already been compared exactly. As
+// a NaN, it is never within a distance limit.
 var skip = math.Float32frombits(math.MaxUint32)
 
 // batch holds the estimated distances for a run of consecutive pages. Its documents form groups of groupDocs. The

@@ -219,7 +219,8 @@ func (e *estimator) fetch(pages []*page) {
 // estimate writes an optimistic distance for each document of a page. It is NaN (see skip) if the document has no
 // vector, and minus infinity if a length has overflowed. next is the page to prefetch.
 //
-// This is the hot loop of an approximate search. It reads one bit for each component, and 8 bytes for each document.
+// This is the hot loop of an approximate search. It reads one bit for each component, and a few bytes for each
+// document.
 func (e *estimator) estimate(distances *[pageDocs]float32, p, next *page) {
 	s := p.sketches
 	squared := residual(e.signs, e.rotated, s.centre)
