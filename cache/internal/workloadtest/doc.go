@@ -11,7 +11,7 @@
 // A seed determines the plan: the mode, the eviction policy, compression, how full the cache is, and the machine's
 // cores and RAM. One client fills the cache with sessions. Then several clients concurrently run their habits (usage
 // patterns), each against some node, using pipelines, transactions or scripts. One habit takes its commands from
-// package commandgen, and covers all commands in package cache except those that change whole databases.
+// package commandgen, and covers all commands in package cache except FLUSHALL, FLUSHDB, SWAPDB and PFSELFTEST.
 //
 // There are four kinds of day, each with its own rule:
 //
@@ -42,7 +42,8 @@
 // an election, the interrupted clients stop early, and the day counts as skipped unless it has found harm.
 //
 // Only simulated days limit reply latency, and have slow disks and links; a real day freezes the follower instead. Only
-// real days upgrade from the last release's binary; a simulated cluster just starts at that release's feature level.
+// real days upgrade from the last release's binary; a simulated cluster just starts at the feature level before the
+// newest.
 //
 // # Design
 //
