@@ -35,8 +35,8 @@ type ledger struct {
 	beforeNative int64 // the bytes that were left when the native function started
 }
 
-// mark is the number of the last walk that visited an object. A script runs out of steps long before this number could
-// overflow.
+// mark is the number of the last walk that visited an object. Unless Limits.Room is very small, a script runs out of
+// steps before this number can overflow.
 type mark uint16
 
 // unseen marks a new string. A walk skips strings with mark 0, such as constants, which are shared between states and

@@ -143,7 +143,8 @@ func (p *purgeProof) conditional(condition expression, body []statement) bool {
 		every(body, func(s statement) bool { return p.deletion(s, isAll) || p.keysStatement(s) })
 }
 
-// countedLoop accepts a loop that deletes keys[i] or, if it has a step, unpack(keys, i, math.min(i + step - 1, #keys)).
+// countedLoop accepts a loop that deletes keys[i] or, if it has a step, unpack(keys, i, math.min(i + n, #keys)). The
+// step and n must be constants, and n must be one less than the step.
 func (p *purgeProof) countedLoop(s *countLoop) bool {
 	if s.step == nil {
 		return p.forEachKey(s.body, func(e expression) bool {
