@@ -90,15 +90,15 @@ func (t *Turnover) Adopt(ages []uint16, used int64, now Tick) {
 	}
 }
 
-// Grades is the number of protection grades. A key of grade 0 is kept until a quarter of the memory has been written,
-// and a key of the highest grade until all of it has.
+// Grades is the number of protection grades. A key of grade 0 is protected until a quarter of the memory has been
+// written, and a key of the highest grade until all of it has.
 const Grades = 7
 
 // RegularGrade is the grade whose protection age limits Model.PreferRegular. It corresponds to three quarters of the
 // memory.
 const RegularGrade = 4
 
-// Protection returns the minimum age at which a key of the given grade may be evicted.
+// Protection returns the age at which a key of the given grade stops being protected.
 func (t *Turnover) Protection(grade int, now Tick) uint32 {
 	step := t.steps - int64(memorySteps/4+grade*(memorySteps*3/4)/(Grades-1)+marginSteps)
 	if step < 0 {
