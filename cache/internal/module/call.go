@@ -47,8 +47,8 @@ type Keyspace interface {
 
 	// Takes claims memory from the budget of the call's log entry: working bytes for temporary use, and kept bytes that
 	// stay in the keys. The amounts must be the same on all replicas. If Takes returns false, the command must return
-	// without making a change, and its reply is replaced with an error. The command's definition must set Long or
-	// growth.
+	// without making a change, and its reply is replaced with an error. Call.Amplifies in package cache must be true
+	// for the command, which it is if the definition sets Long or growth.
 	Takes(working, kept int) bool
 
 	// Workspace returns working memory created by Type.NewWorkspace. Later calls reuse it, but never while this call is

@@ -52,8 +52,8 @@ type Change struct {
 // NoEvent is the Event for a Change that publishes no event.
 const NoEvent = "-"
 
-// Costs for Containers.Spend, in nanoseconds. They determine when a script exceeds its budget, so changing them changes
-// how existing log entries replay.
+// Costs for Containers.Spend, in nanoseconds, each with its typical use. They determine when a script exceeds its
+// budget, so changing them changes how existing log entries replay.
 const (
 	CopyWork    = 40    // per element copied in bulk
 	CombineWork = 125   // per set member in a union, intersection or difference
