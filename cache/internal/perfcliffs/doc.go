@@ -12,6 +12,7 @@
 //     instead take three times its time on the same shape without compression.
 //   - an allowance for each command, which is enough to decode and encode one block
 //   - an allowance for each byte of the requests and replies
+//   - for a scan of a type in knownCliffs, an allowance that grows with the size of the value
 //
 // All times are one thread's CPU time, and a row fails only if it exceeds its limit in each of several rounds. The
 // allowances are multiples of the time that a fixed computation takes in the same round, so a slow or busy machine
