@@ -1,11 +1,11 @@
 package replicacmd
 
-// Form says how a write command is sent if it changed a key.
+// Form says how a write command is normally sent if it changed a key.
 type Form uint8
 
 // The forms.
 const (
-	Values      Form = iota // SET, RESTORE or DEL for each changed key
+	Values      Form = iota // each changed key's new value, usually as SET, RESTORE or DEL
 	Itself                  // the command itself, unchanged
 	Databases               // like Itself, for a command that changes whole databases
 	Set                     // for SET: sent as Itself without options, and as Values with them

@@ -11,11 +11,12 @@ import (
 type Sink interface {
 	// Append copies a sequence of complete commands and transactions, which starts and ends in database 0.
 	Append(commands []byte)
-	// UseDatabase records that the next commands use database db.
+	// UseDatabase records that a command uses database db.
 	UseDatabase(db int)
 	// UseModules records that the next commands write a value for which Redis needs a module.
 	UseModules()
-	// UseExtendedStreams records a write by XNACK or XADD IDMP, and reports whether it may be sent to the replicas.
+	// UseExtendedStreams records a stream write that needs Redis 8.8, such as XNACK or XADD IDMP, and reports whether
+	// it may be sent to the replicas.
 	UseExtendedStreams() bool
 	// UseFieldTTLs records that a hash field is getting a TTL, and reports whether the command needs guardedExpiry.
 	UseFieldTTLs() (guarded bool)
