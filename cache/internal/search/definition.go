@@ -78,7 +78,7 @@ type field struct {
 
 	separator     string // tag separator: one byte, or empty
 	caseSensitive bool
-	unindexed     bool // NOINDEX: the field is only for sorting, and matches no condition
+	unindexed     bool // NOINDEX: the field matches no condition, but can still be sorted by
 	stemmed       bool
 	weight        float64
 

@@ -22,8 +22,8 @@ type Index struct {
 	end    uint32 // all numbers in use are below end
 	hole   uint32 // all numbers below hole are in use
 
-	// unaltered is the set of hashes whose tag fields each hold a single tag that the record stores verbatim. GROUPBY
-	// can read such a document from its record; see shortcut.go.
+	// unaltered is the set of hashes whose tag fields, where present, each hold a single tag that the record stores
+	// verbatim. GROUPBY can read such a document from its record; see shortcut.go.
 	unaltered bitset
 
 	keys     tree            // documents by key hash

@@ -15,7 +15,7 @@ const maxRecordBytes = 8 << 20
 // Limits on a search. FT.SEARCH returns an error if they are exceeded.
 const (
 	maxQueryBytes  = 256 << 10 // including substituted parameters, but not vectors
-	maxTerms       = 16_384    // words, tags and ranges in a query, or keys in INKEYS
+	maxTerms       = 16_384    // terms in a query (a word can count as several), or keys in INKEYS
 	maxDepth       = 64        // nesting of parentheses, negations and fields
 	maxVectors     = 16        // vector clauses
 	maxHits        = 100_000   // hits up to the end of the LIMIT page; also the K of KNN
