@@ -65,8 +65,8 @@ func (s *SingleSweep) choose(t *trial) {
 }
 
 // chooseBeyondLimits picks the strategy for a sweep that is too large for a complete trial on this node. If its keys
-// span several slots, a script that writes runs once per shard, as at level 10, unless the keys known so far show that
-// to be wrong. t is a trial with those keys.
+// span several slots, a script with a Plan.Sweep runs once per shard, as at level 10, unless trials with the keys known
+// so far show that to be wrong. t is a trial with those keys.
 func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 	_, single := s.commonSlot(t)
 	switch {
