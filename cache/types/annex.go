@@ -35,8 +35,8 @@ func (s *Store) addAnnex(annex Memory) uint32 {
 	return uint32(i)
 }
 
-// A large container's value ends with a 32-bit word called its place: inAnnex plus the annex's number if it has an
-// annex, and otherwise its weight (see gain).
+// A large container's value has a 32-bit word called its place, at offset largeBytes-4: inAnnex plus the annex's number
+// if it has an annex, and otherwise its weight (see gain).
 const inAnnex = 1 << 31
 
 func (t *Container) appendPlace(value []byte) []byte {
