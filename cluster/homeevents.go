@@ -32,7 +32,7 @@ func (homeEventsPort) Origin(term uint64) homeevents.Position {
 }
 
 // hearHomeEvents handles a frame sent by homeEventsPort.Send. It drops the frame if the links are not ready or the
-// sender is not a known member. The sender retries.
+// sender is not a known member. The protocol tolerates lost frames.
 func (m *Member) hearHomeEvents(from raft.NodeID, frame []byte) {
 	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
 		m.Node.HearHomeEvents(from, frame)

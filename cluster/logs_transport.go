@@ -51,8 +51,8 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	})
 }
 
-// flightBytes is the budget for the entries that all groups together have in flight to one node. Snapshot chunks get
-// about half as much, but at least two chunks per group. Anything more waits for acknowledgements. The budget is well
+// flightBytes is the budget for the entries that all groups together have in flight to one node. Snapshot chunks get up
+// to half as much, but at least two chunks per group. Anything more waits for acknowledgements. The budget is well
 // below the backlog at which a connection drops frames.
 const flightBytes = 32 << 20
 

@@ -55,9 +55,9 @@ func CheckDoor(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []
 	return dir.CheckPort(cfg, users)
 }
 
-// CheckPassword returns an error if a member that used to have a password would start without one, and a warning if
-// requirepass has no effect. users are the users from the configuration, and disk is the server's data directory. It is
-// safe to call while the server is running.
+// CheckPassword returns an error if a member that used to have a password would start without one, unless the cluster
+// stores the default user. It returns a warning if requirepass has no effect. users are the users from the
+// configuration, and disk is the server's data directory. It is safe to call while the server is running.
 func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []string, err error) {
 	if users == nil {
 		return nil, nil
@@ -86,8 +86,8 @@ func readAuthFiles(disk vfs.Disk) (dir peerauth.Directory, err error) {
 // restarted without its password would therefore expose an otherwise protected cluster. To prevent that, a marker file
 // records that the member had a password, and the member then refuses to start without one.
 
-// passwordMarkFile contains the cluster ID. It is written when this node requires a password from clients and the
-// cluster port is protected by a secret or a key.
+// passwordMarkFile contains the cluster ID. It is written when this node requires a password from administrators and
+// the cluster port is protected by a secret or a key.
 const passwordMarkFile = datadir.HadPassword
 
 // passwordMark tracks the state of passwordMarkFile.

@@ -20,8 +20,8 @@ import (
 	"duva/raft"
 )
 
-// Recover implements --recover. users are the users from the configuration. complete is false if the output file is
-// missing some slots, or if any input files are damaged. The output file only appears once it has been fully written.
+// Recover implements --recover. users are the users from the configuration. complete is false if the report lists a
+// problem, such as missing slots or a damaged input file. The output file only appears once it has been fully written.
 func Recover(cfg *config.Config, users *acl.Users, report, progress io.Writer) (complete bool, err error) {
 	return recovery.Run(recovery.Job{Config: cfg, Users: users, Member: readMember, CheckLevel: CheckLevel,
 		Report: report, Progress: progress})
