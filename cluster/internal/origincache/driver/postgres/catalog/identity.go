@@ -42,8 +42,9 @@ const (
 	priceOfIndex = `-- An index identifies the old rows of %q, so the WAL need not have them whole. Before you drop that
 -- index, one of its columns or their NOT NULL, set REPLICA IDENTITY DEFAULT, or else updates of the table fail.
 `
-	// useIndex is PL/pgSQL that makes an index the replica identity, unless another origin's SQL has meanwhile set an
-	// identity that suffices.
+	// useIndex is PL/pgSQL that makes an index the replica identity. It first checks the current identity, which
+	// another origin's SQL may have changed. If that identity suffices, it is kept. If it doesn't suffice and has a
+	// column that is not in the index, the code switches to FULL where that is safe, and otherwise fails.
 	useIndex = `DECLARE present text[]; BEGIN
 	SELECT ` + identityColumns + ` INTO present FROM pg_class c WHERE oid = %s::regclass AND relreplident <> 'f';
 	IF NOT FOUND OR present @> %s THEN RETURN; END IF;
