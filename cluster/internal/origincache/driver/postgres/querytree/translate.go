@@ -17,7 +17,7 @@ const (
 	lastEntry                               = 9 // RTE_GROUP, added in PostgreSQL 18
 )
 
-// The fields of a QUERY node that hold nodes or lists.
+// The supported fields of a QUERY node that hold nodes or lists. If any other field holds one, the translation fails.
 var (
 	sourceFields     = []string{"cteList", "rtable", "jointree", "setOperations"}
 	expressionFields = []string{"targetList", "groupClause", "havingQual", "windowClause", "distinctClause",
