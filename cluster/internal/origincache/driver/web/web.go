@@ -37,7 +37,7 @@ type webOrigin struct {
 	inUse       chan struct{}   // semaphore for requests in flight; when it is full, requests wait until they time out
 	open        context.Context // canceled when the origin is closed
 	close       context.CancelFunc
-	pause       atomic.Pointer[pause] // nil if the service has never sent Retry-After
+	pause       atomic.Pointer[pause] // nil until the first pause
 	noHEAD      atomic.Bool           // the service has rejected HEAD, so checks use GET
 
 	// Loads run on long-lived workers, at most one per connection, because a new goroutine would have to grow its stack
