@@ -9,8 +9,8 @@ import (
 // maxRecent is the number of recently changed keys that a Sample keeps. Each new one replaces the oldest.
 const maxRecent = 32
 
-// Sample chooses the keys to verify, for one origin and shard actor. It takes up to half of them from the recently
-// changed keys, because a race between a notification and a load is the most likely cause of a wrong value.
+// Sample chooses the keys to verify, for one origin and shard actor. It takes up to about half of them from the
+// recently changed keys, because a race between a notification and a load is the most likely cause of a wrong value.
 type Sample struct {
 	recent [maxRecent][]byte // ring buffer; an empty entry is free
 	next   int
