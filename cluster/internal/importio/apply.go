@@ -108,6 +108,10 @@ func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) err
 		case err == io.EOF:
 			return nil
 		case err == nil && m.written(db, args):
+		case err == nil && m.keepsLibraries && string(args[0]) == "FUNCTION":
+			// Omit the REPLACE that a retry adds, because the library may predate the restore. If an earlier pass
+			// loaded it, repeatsLibraryChange accepts the error.
+			err = put(db, [][]byte{args[0], args[1], args[len(args)-1]})
 		case err == nil && m.skips != nil && string(args[0]) == "FT.CREATE":
 			args = m.skips.names.withoutTaken(args)
 			if args != nil {

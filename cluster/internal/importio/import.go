@@ -85,6 +85,8 @@ type importing struct {
 	sourceMemory int64 // the source's used_memory when the import began
 	valkey9      bool  // the source is Valkey 9 or later
 
+	keepsLibraries bool // this is a restore with Refuse, whose retries replace keys and indexes but never libraries
+
 	read      atomic.Int64          // position of the current pass over the dump
 	retryKeys map[importer.Key]bool // keys to write in a retry pass of a restore; nil means all
 	recopies  atomic.Bool           // the recopier has more batches to copy

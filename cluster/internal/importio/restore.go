@@ -89,6 +89,7 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 		m.skips = new(skipping)
 	}
 	if err == nil {
+		m.keepsLibraries = how == Refuse
 		m.openLanes()
 	}
 	return m, err

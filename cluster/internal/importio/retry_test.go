@@ -28,9 +28,10 @@ type flakyLeader struct {
 	forgets bool                 // it loses all keys at a refusal
 	full    bool                 // it refuses all writes for lack of memory
 
-	mu     sync.Mutex
-	writes int
-	keys   map[string]bool
+	mu      sync.Mutex
+	writes  int
+	keys    map[string]bool
+	library string // the code of the library "lib", or "" if there is none
 }
 
 func (l *flakyLeader) serve(conn net.Conn) {
@@ -50,6 +51,16 @@ func (l *flakyLeader) reply(args [][]byte) string {
 	case "INFO":
 		info := fmt.Sprintf("evicted_keys:0\r\ndb0:keys=%d,expires=0\r\n", len(l.keys))
 		return fmt.Sprintf("$%d\r\n%s\r\n", len(info), info)
+	case "MEMORY":
+		return "$-1\r\n"
+	case "FUNCTION":
+		if string(args[1]) == "LIST" {
+			return fmt.Sprintf("*1\r\n*2\r\n+library_code\r\n$%d\r\n%s\r\n", len(l.library), l.library)
+		}
+		if l.library != "" && string(args[2]) != "REPLACE" {
+			return "-ERR Library 'lib' already exists\r\n"
+		}
+		l.library = string(args[len(args)-1])
 	case "DEL":
 		delete(l.keys, string(args[1]))
 	case "SET":
@@ -114,6 +125,38 @@ func TestARestoreWritesOnlyItsFailedKeysAgain(t *testing.T) {
 			assert.Equal(t, tt.keys == 64, err == nil, "%s: %v", name, err)
 			assert.Equal(t, tt.writes, l.writes, name)
 			assert.Len(t, l.keys, tt.keys, name)
+		}
+	}
+}
+
+func TestARetryReplacesALibraryOnlyOnRequest(t *testing.T) {
+	const dumped, other = "#!lua name=lib\n-- dumped", "#!lua name=lib\n-- other"
+	var file bytes.Buffer
+	w := rdb.NewWriter(&file, true)
+	w.Write(rdb.AppendHeader(nil, rdb.Header{}))
+	w.Write(new(rdb.Encoder).AppendFunction(nil, []byte(dumped)))
+	w.Write(new(rdb.Encoder).AppendString(nil, []byte("k"), []byte("v"), 0))
+	require.NoError(t, w.Finish())
+	for name, tt := range map[string]struct {
+		how           Existing
+		before, after string
+		err           error
+	}{
+		"a different library": {Refuse, other, other, errDefinitions},
+		"the same library":    {Refuse, dumped, dumped, nil},
+		"no library":          {Refuse, "", dumped, nil},
+		"replace":             {Replace, other, dumped, nil},
+	} {
+		for failures := range 2 {
+			t.Run(fmt.Sprintf("%s, %d failures", name, failures), func(t *testing.T) {
+				refuses := func(n int) bool { return n <= failures }
+				l := &flakyLeader{refuses: refuses, keys: map[string]bool{}, library: tt.before}
+				dump := bytes.NewReader(file.Bytes())
+				_, err := l.server(t).Restore(t.Context(), dump, tt.how, func([][]byte) bool { return true })
+				assert.ErrorIs(t, err, tt.err)
+				assert.Equal(t, tt.after, l.library)
+				assert.Equal(t, failures+1, l.writes)
+			})
 		}
 	}
 }
