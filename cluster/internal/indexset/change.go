@@ -46,7 +46,8 @@ func Aliased(create [][]byte, aliases []string) [][]byte {
 	return slices.Concat(args, sliceutil.Bytes(aliases...), create[2:])
 }
 
-// Level returns the lowest cluster feature level that supports the definition.
+// Level returns the cluster feature level to require for the definition: level.Ranking if it has aliases, and otherwise
+// the level of its index.
 func (d *Definition) Level() int {
 	if len(d.Aliases) > 0 {
 		return level.Ranking

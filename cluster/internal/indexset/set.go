@@ -13,7 +13,7 @@ import (
 
 // Limits on a Set. A change that would exceed one is rejected.
 const (
-	MaxIndexes         = 1000     // every write to a hash or document is checked against all their prefixes
+	MaxIndexes         = 1000     // a write to an indexed key is checked against every index
 	MaxDefinitionBytes = 64 << 10 // for one stored definition
 	MaxBytes           = 1 << 20  // for all definitions together, which nodes exchange in a single message
 )
