@@ -39,7 +39,7 @@ type row struct {
 	lastWrite   cache.Millis // 0 if there was none; never if unknown
 	roughly     bool         // lastWrite is only an upper bound
 	uncertain   int          // entries that may not have been committed
-	unsent      int          // writes not yet sent to their origins
+	unsent      int          // writes that have not reached their origins, including rejected ones
 }
 
 func (r *report) note(format string, args ...any) { r.notes = appendOnce(r.notes, format, args...) }
