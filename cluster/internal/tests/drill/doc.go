@@ -38,8 +38,9 @@
 // # Design
 //
 // The counts must not depend on the machine's speed. The application therefore advances in steps, each of which writes
-// 1% of maxmemory, and no TTL expires during a run. With free-running clients, a stalled client could legitimately lose
-// its session. Only the publishers and the libraries' workers run freely, so that incidents hit requests in flight.
+// 1% of maxmemory, and no page, session or lock expires during a run. With free-running clients, a stalled client could
+// legitimately lose its session. Only the publishers and the libraries' workers run freely, so that incidents hit
+// requests in flight.
 //
 // Clients retry requests after an outage, as libraries do. The output shows how often, but that is not counted as harm.
 // With maxmemory, peak memory above the RAM counts as harm. The peak excludes mapped files, which the kernel can drop.
