@@ -25,7 +25,8 @@ const (
 // Products lists all products.
 var Products = []Product{MySQL, MariaDB}
 
-// program returns the path of the server binary. The test fails if the server or the client is not installed.
+// program returns the path of the server binary. It calls proctest.Missing if that is not installed. MariaDB is
+// required for both products, because it supplies the client.
 func (p Product) program(t testing.TB) string {
 	t.Helper()
 	path, err := exec.LookPath("/usr/sbin/mariadbd")
