@@ -166,7 +166,8 @@ func appendPHP(b []byte, texts ...string) []byte {
 	return b
 }
 
-// Java's ObjectOutputStream begins the first object of each class with these bytes.
+// These are fixed parts of the output of Java's ObjectOutputStream. Those named first* begin the first object of a
+// class.
 const (
 	firstBrewery = "\xac\xed\x00\x05sr\x00\x1bcom.example.catalog.Brewery\xd7z\xcfl\x941]\xd3\x02\x00\x0a" +
 		"L\x00\x0bbreweryTypet\x00\x12Ljava/lang/String;L\x00\x04cityq\x00~\x00\x01L\x00\x07countryq\x00~\x00\x01" +
