@@ -11,7 +11,8 @@ import (
 
 // A process that exceeds its cgroup's memory.high (MemoryHigh in systemd) is not killed, but is throttled until it
 // nearly stops. We therefore use memory.high to resolve a percentage in maxmemory and to pace the garbage collector.
-// Only the hard limit, Memory, may cause requests to be rejected or clients to be disconnected.
+// Apart from maxmemory itself, only the hard limit (see Memory) may cause requests to be rejected or clients to be
+// disconnected.
 
 // memoryHigh is like Memory, but reads memory.high instead of memory.max.
 var memoryHigh = func() int64 { return memoryOf(os.DirFS("/"), "memory.high") }
