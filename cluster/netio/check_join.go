@@ -22,7 +22,7 @@ func JoinWarnings(cfg *config.Config, member bool) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), joinLookupTime)
 	defer cancel()
 	return joinCheck{cfg: cfg, resolve: func(host string) []netip.Addr {
-		addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // checkJoin reports the error
+		addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // only --check reports lookup errors
 		return addresses
 	}}.warnings(member)
 }

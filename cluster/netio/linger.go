@@ -10,7 +10,7 @@ const lingerPeriod = 5 * time.Millisecond
 
 // linger waits, during shutdown, until the client has received all replies or hung up, or until Shutdown closes the
 // socket. If the socket were closed earlier, any further input would trigger a TCP reset, which would discard those
-// replies.
+// replies. It waits only on Linux.
 func (c *conn) linger() {
 	tcp, ok := transport(c.nc).(*net.TCPConn)
 	if !ok {

@@ -6,7 +6,7 @@ import "syscall"
 // sockets). A client that needs more is moved to a goroutine, so that it does not delay the others.
 const longTurnBytes = 2 << 20
 
-// sendLong tries to write the first part of a long reply, which Client.Emit has produced, and subtracts its length from
+// sendLong tries to write the part of a long reply that Client.Emit has just produced, and subtracts its length from
 // the budget. It reports whether the loop may continue with the rest.
 func (c *conn) sendLong(budget *int) bool {
 	*budget -= c.out.reply.Len()
