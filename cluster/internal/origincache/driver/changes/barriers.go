@@ -7,8 +7,9 @@ type Waiter struct {
 	Origin int
 	Done   func(error)
 
-	// Exact makes the waiter wait for a token, a unique marker that is added to the stream of changes. Otherwise it
-	// waits for the log's flushed position, which needs no write to the database but misses asynchronous commits.
+	// Exact makes the waiter wait for a token, a unique marker that is added to the stream of changes. Otherwise it may
+	// wait for the log's flushed position instead, which needs no write to the database but misses asynchronous
+	// commits.
 	Exact bool
 
 	token    string
