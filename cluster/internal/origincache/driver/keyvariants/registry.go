@@ -81,5 +81,5 @@ func size(key string) int { return 2*len(key) + keyOverhead }
 
 var stripPunctuation = strings.NewReplacer("-", "", "{", "", "}", "", " ", "")
 
-// fold lowercases key, and strips the punctuation that a UUID may contain.
+// fold lowercases key, and strips spaces and the punctuation that a UUID may contain.
 func fold(key []byte) string { return stripPunctuation.Replace(strings.ToLower(string(key))) }
