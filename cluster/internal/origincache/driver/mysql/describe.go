@@ -22,7 +22,8 @@ const (
 	ageForStores = time.Second
 )
 
-// minQueryTimeout is the minimum statement timeout on the server. It leaves List enough time to read a page.
+// minQueryTimeout is a lower bound for the statement timeout that limitStatements sets. It leaves List enough time to
+// read a page.
 const minQueryTimeout = 10 * time.Second
 
 // describedOrigin is a connection's cached description of an origin.
