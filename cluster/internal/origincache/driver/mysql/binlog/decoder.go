@@ -132,8 +132,10 @@ func (d *Decoder) advance(position uint64) error {
 	return nil
 }
 
-// rotate moves to the next file, unless no format description has arrived yet. A rotate event may precede the format
-// description that says whether it has a checksum, so rotate tests whether its last bytes are a valid checksum.
+// rotate moves to the next file. It does nothing until the stream's first format description has arrived.
+//
+// A rotate event may precede the format description that says whether the event has a checksum, so rotate can't rely on
+// d.checksums. Instead, it strips the event's last four bytes if they are a valid checksum.
 func (d *Decoder) rotate(event []byte) error {
 	if !d.described {
 		return nil

@@ -5,7 +5,8 @@
 //	| time (4) | kind (1) | server (4) | size (4) | end (4) | flags (2) | body | crc (0 or 4) |
 //	+----------+----------+------------+----------+---------+-----------+======+--------------+
 //
-// A transaction starts with its GTID, followed by either a single statement, or table maps and rows up to a commit.
+// A transaction starts with its GTID, followed by either a single statement, or several events up to a commit. Those
+// are usually table maps and rows.
 //
 // # Design
 //
