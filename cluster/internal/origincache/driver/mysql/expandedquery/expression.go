@@ -111,7 +111,8 @@ func (s *scope) named(alias string) []source {
 	return slices.DeleteFunc(slices.Clone(s.sources), func(q source) bool { return !strings.EqualFold(q.alias, alias) })
 }
 
-// term translates a column or a parameter. For any other expression, it returns the zero Term.
+// term translates a column, a parameter, or a decoded parameter (see decoded). For any other expression, it returns the
+// zero Term.
 func (s *scope) term(p phrase) autodepends.Term {
 	switch p = p.bare(); {
 	case p.matches("@", ""):

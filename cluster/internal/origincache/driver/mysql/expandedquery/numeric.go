@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// comparison returns the number of the parameter that p compares with a numeric or time column, or 0.
+// comparison returns the number of the parameter that p compares with a numeric or time column, or 0. Only integer,
+// DATE, DATETIME and TIMESTAMP columns count.
 func (s *scope) comparison(p phrase, signs ...string) (param int) {
 	left, rest := p.bare().until(signs...)
 	a, b := s.term(left), s.term(rest.skip(signs...))
