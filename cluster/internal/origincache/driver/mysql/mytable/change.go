@@ -205,9 +205,9 @@ func (c *change) request() Request {
 	return r
 }
 
-// differs reports whether the cache must hold the stored row instead of the written value. That is always so for a
-// hash, unless the write deletes the row. A JSON object stays as written, unless the server changed one of its members,
-// or the row has its own expiration time.
+// differs reports whether the cache must hold the stored row instead of the written value. It is false if the write
+// deletes the row, and otherwise always true for a hash. A JSON object stays as written, unless the server changed one
+// of its members, or the stored row is missing, has a different number of columns, or has its own expiration time.
 func (c *change) differs(stored row) bool {
 	if deletes(c.write) || c.hashes() || len(stored.values) != len(c.cells) {
 		return !deletes(c.write)

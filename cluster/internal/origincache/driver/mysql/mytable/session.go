@@ -48,7 +48,7 @@ const (
 var (
 	// Errors that mean the server can't work right now, such as a full disk, a lock timeout or a lost session.
 	outages = []int{3, 1021, 1026, 1030, 1037, 1038, 1041, 1114, 1180, 1197, 1205, 1226, 1461, 1615, 3024, 4031}
-	// Errors for a parameter that is invalid for its column's type or character set.
+	// invalidValues holds the errors for a parameter that is invalid for its column's type or character set.
 	invalidValues = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
 	readOnly      = []int{1290, 1792, 1836}
 )

@@ -12,8 +12,8 @@ import (
 )
 
 // The table duva_position holds the sequence number of the last stored write from each outbox (a queue of writes for
-// the origin; see origin.Outbox). A transaction advances it together with its writes, so a transaction that is sent
-// twice, or by a former leader, stores nothing.
+// the origin; see origin.Outbox). A transaction advances it together with its writes, and stores nothing if the number
+// is not the expected one. That guards against a transaction that is sent twice, or late by a former leader.
 const (
 	createPositions = "CREATE TABLE IF NOT EXISTS duva_position " +
 		"(outbox varbinary(255) PRIMARY KEY, seq bigint NOT NULL) ENGINE = InnoDB"

@@ -36,7 +36,7 @@ func (m *Mapping) Recheck(run Session, stars [][]byte) (mywire.Result, error) {
 //
 // The second kind is ignored if the wildcards' types are known, because MayExist has then checked their values. If a
 // wildcard may be any string, it is ignored only in a read, where the key simply holds what the SQL returns. A write
-// would change another key's row.
+// would change another key's row. A read also ignores it for the wildcards in m.Repeated.
 func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
