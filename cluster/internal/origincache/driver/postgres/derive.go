@@ -71,7 +71,7 @@ func (m *monitor) refreshDerivation(o *driver.Origin) (version string, err error
 
 func (d derivation) version() string { return d.tables + " " + d.procs }
 
-// derive updates o's derivation, unless the schema is unchanged.
+// derive updates o's derivation, unless the schema and the search_path are unchanged.
 func (m *monitor) derive(o *driver.Origin) error {
 	if d, ok := m.derivations[o]; ok && d.path == m.path {
 		if version, err := m.text(querytree.VersionQuery, d.oids, d.calls); err != nil || version == d.version() {

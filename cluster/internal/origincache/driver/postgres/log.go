@@ -91,7 +91,8 @@ func (m *monitor) suitableServer() (*catalog.Server, error) {
 func (m *monitor) checkSenders(slot string) error {
 	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
 	if err != nil {
-		return m.broken // a server that hides its senders can still be followed
+		// Ignore the error unless the connection has failed: a server that hides its senders can still be followed.
+		return m.broken
 	}
 	db := m.conn.db
 	db.mu.Lock()

@@ -16,8 +16,8 @@ type publishedOrigin struct {
 	tables []catalog.Table
 
 	// A transaction that wrote to a table before it was published may commit afterwards, and the stream omits those
-	// rows. So an error makes the origin unsettled. Once its tables pass the checks again, we list the transactions
-	// that are writing to them, and the origin stays unsettled until those have ended.
+	// rows. So an error from publishedTables makes the origin unsettled. Once its tables pass the checks again, we list
+	// the transactions that are writing to them, and the origin stays unsettled until those have ended.
 	unsettled bool
 	writers   string // SQL array of those transactions' IDs; empty until they are listed
 }
