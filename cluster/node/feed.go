@@ -44,7 +44,7 @@ const (
 	feedGrace      = 5 * time.Second  // keeps the links open during an election
 )
 
-// Reasons why a node cannot serve a replica.
+// Reasons why a node refuses a replica or ends its feed.
 var (
 	errKeysReplaced = errors.New("this node has replaced its keys by a snapshot")
 	errFeedUnread   = errors.New("no replica has connected within repl-backlog-ttl")
@@ -81,7 +81,8 @@ func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed.Resume(*c.sync.r
 
 // BeginFeed starts a full sync for a client that sent PSYNC (Sync.Follows). It delivers an RDB file in parts, as
 // BackupAll does. Before the first part, it calls attached with a reader for the subsequent writes, which the caller
-// must close. If the sync cannot start, attached is not called, and the only part holds the error.
+// must close. It returns false, without calling either callback, if a backup or another full sync is in progress. If
+// the sync cannot start for any other reason, attached is not called, and the only part holds the error.
 func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, next func())) bool {
 	n, replica := c.node, *c.sync.replica
 	s := n.newBackup(Whole, to)

@@ -162,7 +162,8 @@ func (h *handshake) hear(option, value []byte) {
 	}
 }
 
-// age returns the oldest generation of server that could have sent this handshake.
+// age returns the oldest generation of server that could have sent this handshake. A client that has not sent psync2 is
+// assumed to be a tool, and counts as current.
 func (h handshake) age(server feed.Server) feed.Age {
 	switch {
 	case server == feed.Duva, !h.psync2, h.major >= valkeyWithFieldTTLs:

@@ -170,8 +170,8 @@ func (n *Node) reportAll() {
 // report refreshes the actor's report, including the samples.
 func (a *shardActor) report() { a.renewReport(true) }
 
-// renewReport refreshes the actor's report. If samples is false, it skips sampling reads and prefixes, which is slow
-// and which INFO does not need.
+// renewReport refreshes the actor's report. If samples is false and there is an earlier report, it skips sampling reads
+// and prefixes, which is slow and which INFO does not need.
 func (a *shardActor) renewReport(samples bool) {
 	n, space := a.node, a.space
 	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {

@@ -40,7 +40,8 @@ func termsOf(cfg *config.Config, at int) entry.Header {
 	}
 }
 
-// checkLevelOf returns an error if next changes a setting that has no effect at the cluster's feature level.
+// checkLevelOf returns an error if next changes the Bloom filter defaults while the cluster's feature level is too low
+// for them to take effect.
 func (n *Node) checkLevelOf(next *config.Config) error {
 	if n.level() < level.BloomDefaults && termsOf(next, Level).Bloom != termsOf(n.Config(), Level).Bloom {
 		return errors.New("CONFIG SET failed - bf-error-rate and bf-initial-size need cluster level 6: " +

@@ -148,7 +148,8 @@ func (l *shardLog) postpone() bool {
 
 // Searches and backups read a cluster's shards directly, without going through their logs, so on a deposed leader or a
 // lagging follower they would see stale keys. Each shard therefore first runs an empty read, which waits for the same
-// confirmation as any other read. After that, the shard has every previously acknowledged write.
+// confirmation as any other read. After that, the shard has every previously acknowledged write, unless --reads local
+// has let the read skip the confirmation.
 
 // readShard is a shard that is read directly, bypassing its log.
 type readShard struct {

@@ -9,7 +9,8 @@ import (
 // forward individual commands to the leader. Instead, it batches its clients' writes into an entry, submits that entry
 // to the leader, and replies when it applies the entry itself (see commit.Ports.Submits).
 
-// Submitter is the port that a replicated server has in addition to Cluster. Shard actors call it during their turns.
+// Submitter is the port that a replicated server has in addition to Cluster. Shard actors call it during their turns,
+// and Node.Submitted may call Decline from any goroutine.
 type Submitter interface {
 	// Submit is like Cluster.Propose, but works on any node. leads indicates whether this node leads the shard. The
 	// entry can only be appended in the term that Submit returns. Its outcome arrives like a proposal's, or through

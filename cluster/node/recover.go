@@ -28,8 +28,8 @@ type Shape struct {
 }
 
 // Offline rebuilds one shard from a snapshot and log entries, using the same code as a normal startup. It is a node
-// with no clients, peers or files, in which keys never expire. Its methods are synchronous. After an error, the caller
-// must call Close.
+// with no clients, peers or files, and with active expiration turned off. Its methods are synchronous. After an error,
+// the caller must call Close.
 type Offline struct {
 	node     *Node
 	shard    int
