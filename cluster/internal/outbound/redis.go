@@ -227,8 +227,8 @@ func (c *RedisConn) ReadFetch() (found origin.Found, keyErr, err error) {
 // maxRedisTTL is the longest TTL, in milliseconds, that fits in a time.Duration: 292 years.
 const maxRedisTTL = int64(1<<63-1) / int64(time.Millisecond)
 
-// RedisError converts an error reply to an origin.Refused, or to a plain error if it means that the server is
-// temporarily unavailable.
+// RedisError converts an error reply to an origin.Refused, or to a plain error if its code counts as an outage, such as
+// LOADING or NOAUTH.
 func RedisError(text string) error {
 	switch code, _, _ := strings.Cut(text, " "); code {
 	case "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOAUTH", "MISCONF", "OOM", "READONLY", "NOREPLICAS":
