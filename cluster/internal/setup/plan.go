@@ -232,8 +232,8 @@ func (p *planner) planNode(n node, join []node) outcome {
 	return o
 }
 
-// planCertificate writes a key and a certificate, unless an existing pair covers all hosts and is not about to expire.
-// It returns the certificate's expiration time.
+// planCertificate writes a key if there is none, and a certificate unless the existing one matches the key, covers all
+// hosts, and is valid for longer than renewBefore. It returns the certificate's expiration time.
 func (p *planner) planCertificate(keyName, name string, hosts []string) (ends time.Time) {
 	if !p.has(keyName) {
 		text, err := newKey(p.random)
@@ -270,8 +270,8 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 	return p.now.Add(nodeLife)
 }
 
-// copyOriginals adds the shared files that a folder is missing. It fails if the operator has changed only some copies
-// of such a file, because it cannot tell which one the cluster uses.
+// copyOriginals adds the shared files that a folder is missing. It fails if another folder's copy of such a file
+// differs from the original, because it cannot tell which one the cluster uses.
 func (p *planner) copyOriginals(folder string, names ...string) {
 	for _, name := range names {
 		if p.has(path.Join(folder, name)) {
