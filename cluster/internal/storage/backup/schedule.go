@@ -8,7 +8,7 @@ func Due(last, now time.Time, every time.Duration) bool {
 	return !last.Truncate(every).Equal(now.Truncate(every))
 }
 
-// The bounds of Pause.
+// The bounds of Pause. A quarter of the period is a further upper bound, which overrides minPause.
 const (
 	minPause = time.Second
 	maxPause = 5 * time.Minute
