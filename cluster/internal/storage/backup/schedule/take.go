@@ -52,8 +52,8 @@ func (k *Keeper) write(ctx context.Context, name backup.Name, sizeHint int64) (m
 	return m, k.store.Put(ctx, name.Manifest(), 0, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
-// previous returns the last backup of this cluster or server (the owner). If there is none yet, it returns the previous
-// owner's, so that losing all disks is detected like any other loss of keys.
+// previous returns the last backup of this cluster or server (the owner). If there is none yet, it returns the backup
+// that a new server would restore from this store, so that losing all disks is detected like any other loss of keys.
 func (k *Keeper) previous(ctx context.Context) backup.Manifest {
 	if k.last.File != "" {
 		return k.last
