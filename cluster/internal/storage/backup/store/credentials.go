@@ -10,7 +10,7 @@ import (
 // credentials holds an access key. token is "" unless the key is temporary.
 type credentials struct{ id, secret, token string }
 
-// errNoKey means that no access key was found in a file or in the environment.
+// errNoKey means that s3-credentials-file is not set, and the environment has no access key.
 var errNoKey = errors.New("there is no key for S3: set s3-credentials-file, or the variables AWS_ACCESS_KEY_ID and " +
 	"AWS_SECRET_ACCESS_KEY, or give the pod or container a role")
 

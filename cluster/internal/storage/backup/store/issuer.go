@@ -29,7 +29,8 @@ var localAgents = []string{"localhost", ecsAgent, "169.254.170.23", "fd00:ec2::2
 
 var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
-// chooseIssuer returns the issuer specified by the standard environment variables, or errNoKey. It does no network I/O.
+// chooseIssuer returns the issuer specified by the standard environment variables, or errNoKey if they specify none. It
+// does no network I/O.
 func chooseIssuer(env func(string) string) (i issuer, err error) {
 	i.tokenFile = env("AWS_WEB_IDENTITY_TOKEN_FILE")
 	if i.tokenFile == "" {

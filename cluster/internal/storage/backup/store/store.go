@@ -13,8 +13,9 @@ import (
 
 // Store is a flat collection of files. Its errors never contain secrets.
 type Store interface {
-	// Put creates a file with the bytes that the write callback produces. The argument about estimates the file's size,
-	// and must be at least half of the real size. After an error, the file is either complete or absent.
+	// Put creates a file with the bytes that the write callback produces. The argument about estimates the file's size.
+	// For a file of more than minPart*maxParts bytes, it must be at least half of the real size. After an error, the
+	// file is either complete or absent.
 	Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error
 	// Get opens a file.
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
