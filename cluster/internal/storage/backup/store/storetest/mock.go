@@ -64,7 +64,8 @@ func StartMock(t testing.TB) *Mock {
 	return m
 }
 
-// SetFault routes all later requests to f, one at a time. A nil f restores normal behavior.
+// SetFault routes later requests to f, one at a time, unless the mock rejects their body or checksum first. A nil f
+// restores normal behavior.
 func (m *Mock) SetFault(f Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
