@@ -32,7 +32,7 @@ type Log struct {
 
 // NoteFile lets the next startup tell which log entry this one died at. An entry that kills the process does so on
 // every startup, and the operator needs its timestamp to recover the keys from before it. NoteFile therefore notes each
-// entry before it is applied, and erases the note afterwards.
+// entry that Wants selects before it is applied, and erases the note afterwards.
 //
 // Calls for different shards may run concurrently. Disk errors are ignored, because a missing note must not fail
 // startup.
