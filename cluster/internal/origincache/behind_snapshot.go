@@ -79,7 +79,8 @@ func (im *Image) Append(buf []byte, limit int) []byte {
 // snapshot is complete, and until then it belongs to the actor that reads the snapshot. The zero value is empty.
 type Restored struct{ backlogs backlogs }
 
-// Restore parses an AuxLeader, AuxBacklog, AuxRecord or AuxCleaned field. It returns an error if the value is corrupt.
+// Restore parses an AuxLeader, AuxBacklog, AuxRecord or AuxCleaned field. It returns an error if the value is corrupt,
+// but does not validate the numbers in AuxLeader and AuxBacklog.
 func (r *Restored) Restore(name string, value []byte) error {
 	bs := &r.backlogs
 	if name == AuxCleaned {

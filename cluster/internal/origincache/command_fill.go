@@ -303,7 +303,7 @@ func (w *fillWaiter) Done() {
 		w.of.done.Done()
 	case ended:
 		w.of.completeMissing(w.key.Bytes, errMsg)
-	default: // the load is outdated
+	default: // the load is outdated, or its value is not in the cache
 		w.of.retry([][]byte{w.key.Bytes})
 	}
 }

@@ -36,9 +36,12 @@ type backlogMark struct {
 
 const unsentPeriod = 10 * time.Millisecond // polling interval
 
-// originWait implements ORIGIN WAIT milliseconds. It waits until all writes so far have reached the origins, and
-// returns the number that have not. That includes refused writes, although it does not wait for them. It normally also
-// counts writes in shards that this node does not lead, because a shard may currently have no leader.
+// originWait implements ORIGIN WAIT milliseconds. It waits until all earlier writes have reached the origins or the
+// timeout expires, and replies with the number of writes that are still missing there. That number includes refused
+// writes, although the command does not wait for them.
+//
+// The command normally covers all of this node's logs, even those that it does not lead. Otherwise it would miss the
+// writes of a shard that currently has no leader.
 func originWait(e *Engine, c Caller, call *cache.Call) {
 	limit, ok := handler.ParseTimeout(call, call.Args[2])
 	if !ok {
@@ -191,9 +194,10 @@ func changeRefused(change string) func(*Engine, Caller, *cache.Call) {
 	}
 }
 
-// A single write can make an origin fail as if it were down, for example with a timeout, and so block all later writes
-// in its backlog. Because stores get smaller after failures (see origin.Sender), that write ends up at the head of the
-// backlog, where the operator can drop it.
+// A single write can make an origin fail as if it were down, for example by causing a timeout. Such a write is retried
+// rather than refused, so it blocks all later writes in its backlog. After repeated failures, origin.Sender sends
+// smaller stores, so the earlier writes get through and the failing one becomes the first in the backlog. The operator
+// can then find it with ORIGIN UNSENT and remove it with ORIGIN DROP.
 
 // writeID returns the ID under which a write is shown to clients. backlog is an index into the log's backlogs.
 func writeID(log *Log, backlog int, u *origin.Owed) string {

@@ -112,7 +112,7 @@
 //
 // The invariants are:
 //
-//   - A notice never carries a value. Rows come only from loads, so a duplicate or late notice is harmless.
+//   - A notice never carries a value. It only invalidates keys, so a duplicate or late notice is harmless.
 //   - Whenever notices may have been lost, all keys that they could affect become stale copies. That happens after a
 //     reconnect, when notices arrive later than the lag option allows, and after a failover (see cleanup).
 //   - A notice for a key with an unsent write takes effect after that write has reached the origin, for up to

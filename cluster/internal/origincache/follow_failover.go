@@ -86,8 +86,8 @@ func (a *originActor) failedOver(log int) {
 	}
 }
 
-// suspects returns the origin's keys in a log that may be stale after a handover. If known is false, any key may be.
-// See freshness.Recordings.Suspects.
+// suspects returns the origin's keys that may be stale after the handover of a log. After a split, they may include
+// keys of other logs. If known is false, any key may be stale. See freshness.Recordings.Suspects.
 func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	if log == Whole || o.followError() != "" {
 		return nil, false

@@ -151,7 +151,8 @@ func (f follower) Lost(err error) {
 	}
 }
 
-// noticed deletes keys from the cache that have changed in their origin.
+// noticed invalidates the keys that a notice covers. It deletes the listed keys or, if m.all is set, makes the selected
+// keys stale.
 func (s *Shard) noticed(m *notice) {
 	now, f := s.engine.now(), &s.loader.following
 	left := 1 // counts the updates in flight, plus one for this function

@@ -13,14 +13,13 @@ import (
 
 // logHook makes sure that the keys an entry's commands need are cached when the entry is applied. Replicas apply
 // entries without consulting the origin, so an uncached key would be treated as nonexistent, and INCR would start from
+// zero. The leader therefore loads a batch's keys before it writes the batch to the log. A loaded value is itself a
+// command in the log, just like a client's write:
 //
-//  0. The leader therefore loads a batch's keys before it writes the batch to the log. A loaded value is itself a
-//     command in the log, just like a client's write:
-//
-//     client   GET k ---------------> Missing --wantedKey--> originActor
-//     client   ... waits              loaded  <--loadedKey-- originActor
-//     | `load k ..`: pipeline, entry, log
-//     client   GET k <--- value ----- updatesEnded, after the command has been applied
+//	client   GET k ---------------> Missing --wantedKey--> originActor
+//	client   ... waits              loaded  <--loadedKey-- originActor
+//	                                | `load k ..`: pipeline, entry, log
+//	client   GET k <--- value ----- updatesEnded, after the command has been applied
 //
 // The leader must know which keys will exist when the next entry is applied. These are the keys that exist now, except
 // for those that an entry in flight may delete. The hook therefore tracks the entries in flight and the origin keys

@@ -64,5 +64,5 @@ func (ld *loader) Patterns() (all []string) {
 	return all
 }
 
-// Writes returns a counter that changes whenever a client's write to k is sent to its origin. See writeCounts.
+// Writes returns a counter that changes with each client write to k that is bound for its origin. See writeCounts.
 func (ld *loader) Writes(k *cache.Key) uint32 { return *ld.writes.of(k.Hash) }

@@ -61,7 +61,7 @@ func (d *drain) step() {
 	}
 }
 
-// originStuck reports whether an origin is down or far behind, so that writes would wait in vain.
+// originStuck reports whether an origin is down, far behind or no longer configured, so that writes would wait in vain.
 func (d *drain) originStuck() bool {
 	e := d.engine
 	stuck := slices.ContainsFunc(d.log.backlogs.all, func(b *backlog) bool {

@@ -9,7 +9,7 @@ type update struct {
 	args           [][]byte     // the command to run on the key, or nil to leave the cache unchanged
 	client         int64        // LoadingClient or SilentClient; 0 for an invalidation
 	deadline       cache.Millis // the value's expiration time
-	overLimitUntil cache.Millis // when a value that exceeds maxmemory expires, or 0 if the value fits
+	overLimitUntil cache.Millis // when a value that is kept only briefly expires, or 0; see Shard.keep
 	errMsg         string       // why the value cannot be cached
 	unfit          bool         // the log has no room for the value
 	ended          func()       // for an invalidation, called when the update is done

@@ -24,7 +24,7 @@ type Server interface {
 	// Replicated reports whether the node belongs to a cluster that has all keys in one shard.
 	Replicated() bool
 
-	// Paused reports whether CLIENT PAUSE or DEBUG SLEEP currently forbids changing keys.
+	// Paused reports whether changing keys is currently forbidden, for example by CLIENT PAUSE or DEBUG SLEEP.
 	Paused() bool
 
 	// MemoryFull reports whether the node has reached maxmemory.
@@ -136,10 +136,12 @@ type LogPort interface {
 	// AwaitsLead reports whether this node led the shard's parent until the split, and is about to lead the shard.
 	AwaitsLead() bool
 
-	// Installing reports whether a snapshot is replacing the keys and backlogs, or failed while doing so.
+	// Installing reports whether a snapshot is replacing a shard's keys and backlogs, or failed while doing so. It is
+	// always false for the journal.
 	Installing() bool
 
-	// Used reports whether the log has applied any command, or installed a snapshot, since it was last reset.
+	// Used reports whether a shard's log has applied any command, or installed a snapshot, since it was last reset. It
+	// is always false for the journal.
 	Used() bool
 
 	// Bound returns the memory that a script or SORT in the next entry may add: see cache.Call.Bound.

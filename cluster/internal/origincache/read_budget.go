@@ -84,8 +84,9 @@ type overLimit struct{ until, bytes int64 }
 // overLimitGroup is in milliseconds. A value joins the newest group unless it expires at least this much later.
 const overLimitGroup = 100
 
-// releaseBudget releases a load's share of the budget once its value has been cached or dropped. If the value does not
-// fit in maxmemory, until is its expiration time, and the share is released no earlier than that. Otherwise until is 0.
+// releaseBudget releases a load's share of the budget once its value has been cached or dropped. If the value is kept
+// only briefly (see Shard.keep), until is its expiration time, and the share is released no earlier than that.
+// Otherwise until is 0.
 func (s *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
 	ld := s.loader
 	switch last := len(ld.overLimit) - 1; {
