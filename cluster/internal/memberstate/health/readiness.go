@@ -162,8 +162,9 @@ func (f *Facts) Removal() string {
 }
 
 // unplaced returns the reason why a new member is not yet a voter wherever it should be, or "". An operator who
-// replaces one disk after another waits for that. If another member is dead, the new member's replicas may never be
-// promoted, so it doesn't wait for that.
+// replaces one disk after another relies on this check before moving on to the next. If another member is dead, the new
+// member's replicas may never be promoted, so it doesn't wait for their promotion, apart from the limited wait in
+// Readiness.uncopied.
 func (r *Readiness) unplaced(f *Facts, me *topology.Member) string {
 	t, staying := f.Shown, 0
 	if me.Life > 1 {
