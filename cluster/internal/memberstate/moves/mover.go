@@ -57,14 +57,15 @@ func (m *Mover) group(g raft.Group) *group {
 	return &m.groups[g]
 }
 
-// Order is a step that a group's leader must take now, unless its Kind is placement.None. The caller must then call
-// Mover.Ended with the outcome, or Mover.Resume if there won't be one.
+// Order is a step for a group's leader. Unless its Kind is placement.None or ReleaseFirst is set, the leader must take
+// the step now, and then call Mover.Ended with the outcome, or Mover.Resume if there won't be one.
 type Order struct {
 	placement.Step
 	Group raft.Group
 	Base  raft.Index // the membership version that the step applies to
 
-	// ReleaseFirst means that the leader must not take the step yet, but first ask the node to release its replica.
+	// ReleaseFirst means that the leader must not take the step yet. It must first ask the node to release its replica,
+	// and call Mover.Resume when that request has ended.
 	ReleaseFirst bool
 }
 
@@ -103,8 +104,9 @@ func (m *Mover) Next(f Facts, g raft.Group) Order {
 	return m.begin(f, Order{Step: next(&state.seen), Group: g, Base: r.View.Version})
 }
 
-// mayChange reports whether a replica may change its group's membership. A child shard must wait until its split has
-// finished, except on a removed node, whose topology would never show that.
+// mayChange reports whether a replica may change its group's membership. It must be the leader, and must not be sealed
+// for a split. A child shard's leader must also wait until the topology shows that the split has finished. A removed
+// node skips that wait, because its topology would never be updated.
 func (f Facts) mayChange(r *replica.Report) bool {
 	if !groups.Leads(&r.View) || r.View.Sealed {
 		return false
