@@ -15,9 +15,9 @@ import (
 // can learn of its removal.
 const lingerTime = 5 * time.Second
 
-// Refresh returns the nodes that this node needs connections to, sorted by ID: the members, and any removed nodes that
-// a local group still lists. Other nodes stay in that list until their lingerTime has run out. Refresh then drops their
-// records, and returns their IDs in no particular order.
+// Refresh returns the nodes to stay connected to, sorted by ID: the other members, any removed nodes that a local group
+// still lists, and any nodes whose lingerTime has not run out yet. It also drops the records that have expired, and
+// returns those nodes' IDs in no particular order.
 func (t *Table) Refresh(f groups.Facts) (wanted []peer.Address, dropped []raft.NodeID) {
 	t.prolongNeeded(f)
 	wanted = make([]peer.Address, 0, len(t.known))
@@ -75,7 +75,7 @@ func (t *Table) Introduce(members []peer.Address, now time.Duration) {
 	for _, p := range members {
 		n := t.Of(p.Node)
 		n.until = now + lingerTime
-		if n.life == 0 { // an address that the node sent us itself is newer
+		if n.life == 0 { // don't overwrite an address that the node reported itself, which is newer
 			n.Address = p.Peer
 		}
 	}

@@ -34,8 +34,8 @@ type round struct {
 	claims []groups.Claim // reusable buffer for Pulse.Claims
 
 	large bool
-	// joining is set while this node joins a large cluster and has no topology yet. It already sends fewer pulses, but
-	// doesn't mark them as slow, because it doesn't know the cluster's feature level.
+	// joining is set while this node has no topology yet, and keeps connections to more than level.FewMembers nodes. It
+	// already sends fewer pulses, but doesn't mark them as slow, because it doesn't know the cluster's feature level.
 	joining bool
 	slow    slowRound
 }
