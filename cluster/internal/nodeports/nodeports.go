@@ -12,14 +12,15 @@ import "time"
 type Rewriter interface {
 	// Rewrite starts the snapshots. It returns false if earlier ones are still being written.
 	Rewrite() bool
-	// Rewriting returns the state of these snapshots.
+	// Rewriting reports whether these or other snapshots are in progress, and whether the latest snapshot failed.
 	Rewriting() (running, failed bool)
 }
 
 // SyncTimer is a Cluster that reports the total time spent syncing its log since startup.
 type SyncTimer interface{ SyncTime() time.Duration }
 
-// UsersOwner is a Cluster that reports whether it stores its own users, in which case the configured ones are ignored.
+// UsersOwner is a Cluster that reports whether it stores its own users. If so, they replace the configured ones, but
+// requirepass still applies unless the cluster stores the default user.
 type UsersOwner interface{ OwnsUsers() bool }
 
 // PeerLines is a Cluster that can open a dedicated connection (a line) to each address in session.Routes.Peers. Line is
