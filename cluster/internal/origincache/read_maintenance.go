@@ -55,7 +55,7 @@ type maintenance struct {
 }
 
 const (
-	dueQueueBytes   = 64 << 20 // limit per queue, summed over all shard actors
+	dueQueueBytes   = 64 << 20 // limit per queue, summed over all shard actors; maintenance.restored gets 1/8 more
 	backgroundLoads = 512      // approximate limit on loads in flight per origin and node; further keys wait
 	agedPerSweep    = 4096     // keys that dropAged handles per sweep; further keys wait for the next one
 	maxFailures     = 5        // a wanted key is dropped after this many failures while other keys load
@@ -262,7 +262,8 @@ func (b *backgroundLoad) retry(now cache.Millis) {
 	b.from.Add(b.DueKey)
 }
 
-// begin starts a background load, unless the key has changed since it was queued.
+// begin starts a background load if this node is still responsible for the key, and the key still needs the load. If
+// the load cannot start yet, the key returns to its queue.
 func (m *maintenance) begin(b *backgroundLoad, now cache.Millis) {
 	s, k := m.shard, m.engine.layout.Key([]byte(b.Key))
 	if !s.leadsSoon(k.Bytes) || s.loader.table.Line(k.Bytes) != m.origin.id {
@@ -286,7 +287,8 @@ func (m *maintenance) begin(b *backgroundLoad, now cache.Millis) {
 	}
 }
 
-// loadEnded is called after every load from the origin. current is false if the load is outdated.
+// loadEnded is called whenever one of the loader's loads for this origin ends. current is false if the load is
+// outdated.
 func (m *maintenance) loadEnded(u *update, current bool) {
 	key, now, failed := u.load.Key.Name, m.engine.now(), origin.IsOutage(u.err)
 	switch {

@@ -192,7 +192,7 @@ func (h *logHook) park(r *commit.Request) bool {
 }
 
 // Asked reports whether the current batch has requested keys or started a write-through. If so, the actor must call
-// Engine.AwaitLoads. Asked is called after every batch, so it must stay small enough to be inlined.
+// Engine.AwaitLoads. Asked is on the hot path, so it must stay small enough to be inlined.
 func (s *Shard) Asked() bool {
 	ld := s.loader
 	return ld != nil && (len(ld.asked) > 0 || ld.queues != nil && len(ld.queues.begun) > 0)

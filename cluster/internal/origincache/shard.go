@@ -73,10 +73,10 @@ func (s *Shard) NoteItems(items *cache.Items) {
 	}
 }
 
-// Calls that change keys on behalf of an origin use these values in place of a client ID. The node's cache.Watcher
+// Calls that apply the result of a load to the cache use these values in place of a client ID. The node's cache.Watcher
 // recognizes them.
 const (
-	LoadingClient = -1 // a loaded value is stored
+	LoadingClient = -1 // the call stores a value, or deletes a key that its origin does not have
 	SilentClient  = -2 // only the deadline of the value changes, so clients may keep their copies
 )
 

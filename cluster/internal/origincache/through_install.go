@@ -23,8 +23,8 @@ func (c *change) messageBytes() (n int) {
 	return n
 }
 
-// call returns the cache.Call that publishes the message. If the command is flagged as a write, as it is in a cluster,
-// the log decides whether to accept it. Otherwise the call is marked as accepted in advance.
+// call returns the cache.Call that publishes the message. If the command is flagged as a write, as it may be in a
+// cluster, the log decides whether to accept it. Otherwise the call is marked as accepted in advance.
 func (m message) call(now cache.Millis) cache.Call {
 	c := cache.Call{Cmd: m.cmd, Args: m.args, Now: now}
 	if m.cmd.Flags&cache.Write == 0 {

@@ -331,7 +331,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 	}
 	c = &change{originID: t.originID, client: t.first.Client}
 	t.each(func(call *cache.Call) {
-		if len(call.Keys) == 0 { // a message, or the end of a transaction
+		if len(call.Keys) == 0 { // for example, a message or the end of a transaction
 			sent := new(cache.Sent)
 			if c.sent = append(c.sent, sent); call.Cmd.Flags&cache.PubSub != 0 && len(call.Args) == 3 {
 				args := [][]byte{bytes.Clone(call.Args[0]), bytes.Clone(call.Args[1]), bytes.Clone(call.Args[2])}

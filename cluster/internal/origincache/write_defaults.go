@@ -11,9 +11,9 @@ import (
 )
 
 // A new row gets its table's defaults only once the origin has stored it. With write-behind, a command that depends on
-// a field that the row does not have yet waits until then. It cannot wait while the origin is failing, or inside the
-// transaction that creates the row. In those cases it is refused if the column has a preset (a default other than 0 or
-// NULL). Otherwise the field is treated as missing.
+// a field that the row does not have yet waits until then. It cannot wait beyond the origin's timeout, while the origin
+// is failing, or inside the transaction that creates the row. In those cases it is refused if the column has a preset
+// (a default other than 0 or NULL). Otherwise the field is treated as missing.
 
 // presetOrigin is an origin that knows the defaults of its table.
 type presetOrigin interface {

@@ -51,7 +51,7 @@ func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origi
 }
 
 // asWritten reports whether the row that was read back equals the hash that was written, so that later changes can
-// build on it.
+// build on it. It is false if the row has its own deadline, or if the write is not partial (see origin.Write).
 func asWritten(w *origin.Write) bool {
 	if w.Row == nil || w.Row.Firm || !w.Partial || w.Fields == nil || len(w.Fields) != len(w.Row.Fields) {
 		return false
