@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// A connection that waits for change notices is pinged after PingPeriod of silence, and counts as dead if it stays
-	// silent for another PingPeriod.
+	// ReadNotices pings a connection after PingPeriod of silence, and treats it as dead if it stays silent for another
+	// PingPeriod.
 	PingPeriod     = 2 * time.Second
 	reconnectDelay = time.Second // pause before a feed reconnects
 )

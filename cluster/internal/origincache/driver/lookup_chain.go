@@ -24,7 +24,8 @@ type chain struct {
 // sqlName matches a keyword or an identifier, including the trailing dot of a qualifier.
 var sqlName = regexp.MustCompile(`[\pL\pN_$]+["\x60]?\.?`)
 
-// sqlWords returns the keywords and identifiers in sql, lowercased and unquoted. Qualifiers keep their dot.
+// sqlWords returns the keywords and identifiers in sql, lowercased and unquoted. A qualifier keeps its dot, and any
+// closing quote before it.
 func sqlWords(sql string) []string {
 	words := sqlName.FindAllString(strings.ToLower(sql), -1)
 	for i := range words {

@@ -256,7 +256,8 @@ func (p *pool) giveUp() ([]*Load, []*Store) {
 }
 
 // take returns the next store, or the next batch of one origin's loads. If the queue is empty, it makes c idle, and the
-// worker must exit. The result outdated is true if c stopped being current after the worker called usable.
+// worker must exit. The result outdated is true if c is a reused connection that stopped being current after the worker
+// called usable.
 func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

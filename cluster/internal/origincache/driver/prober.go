@@ -19,7 +19,7 @@ const (
 
 // prober periodically checks that a new connection to an address still reaches the followed server.
 type prober struct {
-	wake chan struct{} // signaled when a barrier wants a probe
+	wake chan struct{} // signaled to request an early probe
 
 	mu          sync.Mutex
 	probes      changes.Probes
