@@ -1,4 +1,4 @@
-// Package admincli implements the program's client modes: --do, --healthcheck and --scale-to. Each locates a running
-// server from the same configuration that would start it, and talks to it like any other client. CLI is like --do, but
-// takes redis-cli's flags.
+// Package admincli implements the program's client modes: --do, --healthcheck and --scale-to. Each talks to a running
+// server like any other client. The first two locate it from the same configuration that would start it, and --scale-to
+// takes a list of addresses. CLI is like --do, but takes redis-cli's flags.
 package admincli

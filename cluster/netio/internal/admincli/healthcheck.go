@@ -76,9 +76,9 @@ func ownHost(bind string) string {
 	return bind
 }
 
-// ownTLS returns the TLS configuration for connecting to the local server. It presents the server's own certificate, in
-// case the server requires one from clients. It does not verify the server's certificate, because that is issued for
-// the name that other hosts use, and the connection never leaves this host.
+// ownTLS returns the TLS configuration for connecting to the local server. It presents tls-client-cert-file, or else
+// the server's own certificate, in case the server requires one from clients. It does not verify the server's
+// certificate, because that is issued for the name that other hosts use, and the connection never leaves this host.
 func ownTLS(cfg *config.Config) *tls.Config {
 	c, _ := outbound.TLSFilesOf(cfg).Client() // ignore errors, because the server may not require a certificate
 	c.InsecureSkipVerify = true
