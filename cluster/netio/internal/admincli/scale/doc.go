@@ -14,6 +14,6 @@
 //
 // The list specifies the nodes that stay, not those that leave. This makes a job safe to repeat after an interruption,
 // and a rollback does not need to know what it is rolling back. Nodes are recognized by the ID that they report,
-// because their announced addresses may differ from those in the list. No member is removed while a listed node is
-// missing, because the member might be that node.
+// because their announced addresses may differ from those in the list. No member is selected for removal while a listed
+// node is missing, because the member might be that node.
 package scale
