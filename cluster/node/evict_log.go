@@ -35,7 +35,7 @@ type logMemory struct {
 // nothing during that time, which can last for seconds after the limit was lowered.
 type excess struct {
 	limit int64 // the limit that is exceeded (quota.Room.Limit), or 0 if there is no excess
-	start int64 // the value of free-grown (see share) when the excess began
+	start int64 // free minus grown (both arguments of share) when the excess began
 }
 
 // share returns how many bytes one log's writes may use now. In total, they get half of the memory that the node frees,
@@ -136,8 +136,8 @@ func (l *shardLog) Prepare() {
 const policyTimeout = 3 * time.Second
 
 // awaitsPolicy reports whether this node's policy evicts while another node's does not, and the mismatch is less than
-// policyTimeout old. When one CONFIG SET changes both maxmemory and the shared policy, a node's new limit can arrive
-// before or after the policy.
+// policyTimeout old. The leader of a replicated cluster evicts nothing during that time. Otherwise, if one CONFIG SET
+// lowered maxmemory and selected noeviction, the new limit could reach the leader before the policy, and evict keys.
 func (a *shardActor) awaitsPolicy(s *logState) bool {
 	keeps := func(g quota.Grant) bool { return g.Report.NoEviction }
 	if !a.limits.evicts || !slices.ContainsFunc(s.grants, keeps) {
@@ -208,7 +208,8 @@ func (a *shardActor) readReports() {
 				continue
 			}
 			led = led || row.Leads && !own
-			if has(before, h.Report) { // already processed, and the ledger may have forgotten its index by now
+			// Process each report only once, because the ledger may later forget the growth at the report's index.
+			if has(before, h.Report) {
 				continue
 			}
 			if h.Limit != 0 {
@@ -298,7 +299,8 @@ func (j *journal) Prepare() {
 		room.Reach = limit
 	}
 	if n.memory.evictable() {
-		// Keep a large write from timing out while compression is still freeing memory for it.
+		// Each new peak in free memory restarts the timeout of the waiting writes, so a large write does not time out
+		// while compression is still freeing memory for it.
 		j.NoteFreeMemory(free)
 	}
 	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
@@ -310,7 +312,8 @@ func (j *journal) Prepare() {
 				a.measureAll()
 			}
 		}
-		// Allow two attempts per actor, because one that runs out of cold keys may only update its coldness.
+		// If an actor has run out of cold keys, an attempt may find nothing and only update that actor's coldness. So
+		// allow two attempts per actor.
 		for range 2 * len(n.shards) {
 			a := n.coldestOf(n.owners)
 			if a == nil || freed >= bytes || len(j.evictions.items) >= items {
