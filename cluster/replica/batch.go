@@ -54,8 +54,9 @@ func (d *driver) flush() {
 	}
 }
 
-// A log flush is expected to be quick if the previous one took less than quickFlush, and it writes at most quickBytes.
-// It then only copies to the page cache, which is faster than waking a worker.
+// A log flush is expected to be quick if it writes at most quickBytes, the previous one succeeded in less than
+// quickFlush, and the policy is not FsyncAlways. It then only copies to the page cache, which is faster than waking a
+// worker.
 const (
 	quickFlush = time.Millisecond
 	quickBytes = 256 << 10

@@ -151,7 +151,7 @@ func (g *group) noteHealth(v *raft.View) {
 	}
 }
 
-// publishRepairs updates the value returned by Host.Repairs. It doesn't allocate as long as all replicas are healthy
+// publishRepairs updates the value returned by Host.Repairs. It doesn't allocate as long as there is no group to list
 // and nothing changes.
 func (d *driver) publishRepairs() {
 	var r Repairs

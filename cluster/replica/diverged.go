@@ -22,7 +22,7 @@ var errNoRoomForDump = errors.New("not enough disk space")
 // divergedDump saves the state of a replica that differs from the majority of its group (raft.View.Odd) before the
 // leader's snapshot replaces it. Otherwise the repair would destroy the evidence and, if the majority is wrong, the
 // only correct data. The replica's last snapshot is not enough, because the divergence may be more recent. Each group
-// has one such RDB file, which the next dump overwrites.
+// has one such file (an RDB file for a shard), which the next dump overwrites.
 //
 // It also writes the set-aside files; see aside.go. The snapshotter owns a divergedDump, and hands it to the driver
 // when it is finished.
@@ -60,7 +60,7 @@ type dumper interface {
 	Dump(to func(p Part, next func()))
 }
 
-// dump streams the current state in a format that an operator can use.
+// dump streams the current state, using Dump if the state is a dumper, and otherwise Cut.
 func (g *group) dump(to func(p Part, next func())) {
 	if d, ok := g.state.(dumper); ok {
 		d.Dump(to)

@@ -11,11 +11,11 @@ import (
 	"duva/raft"
 )
 
-// Slices with more capacity than this are left to the garbage collector instead of being reused.
+// Limits on reuse. Anything beyond them is left to the garbage collector.
 const (
-	keptMessages = 256 // messages in received.all
-	keptEntries  = 64  // entries per message or Save
-	keptLists    = 256 // slices in entryLists
+	keptMessages = 256 // capacity of received.all
+	keptEntries  = 64  // capacity of the entry slice of a message or Save
+	keptLists    = 256 // number of slices in entryLists
 )
 
 // received holds messages that arrived together from one peer. It is pooled, because a raft.Message takes hundreds of

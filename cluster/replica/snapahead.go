@@ -44,8 +44,9 @@ type preparationLate struct{ of *preparation }
 func (*preparation) toDriver()    {}
 func (preparationLate) toDriver() {}
 
-// PrepareRestart takes the snapshots that will speed up a restart and are likely to finish within limit. It calls done
-// from an actor when they have finished, or after limit at the latest. The replicas keep working in the meantime.
+// PrepareRestart takes the snapshots that will speed up a restart (or that Ports.Unlogged asks for) and are likely to
+// finish within limit. It calls done from an actor when they have finished, or after limit at the latest. The replicas
+// keep working in the meantime.
 func (h *Host) PrepareRestart(limit time.Duration, done func()) {
 	c := &preparation{limit: limit, done: sync.OnceFunc(done)}
 	actor.After(h.sys, 0, h.driver.ref, message(c))

@@ -34,7 +34,8 @@ const (
 	defaultBacklog = 256 << 20 // used if memory is not limited, unless an eighth of the data is larger
 )
 
-// streamWindow is the maximum number of unacknowledged chunks in a stream.
+// streamWindow is a volatile Host's default for raft.Options.ChunkWindow, the maximum number of unacknowledged chunks
+// in a stream.
 const streamWindow = 4
 
 // NewVolatile starts a Host without a disk. Its groups start without replicas, and are in branch 0 until Restart is

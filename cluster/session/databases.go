@@ -28,7 +28,7 @@ func (sh *Shared) OneDatabase(to *Routes) bool {
 // node has already checked them, and may have learned of the agreement before this node.
 func (s *Session) oneDatabase(to *Routes) bool { return !s.relay && s.shared.OneDatabase(to) }
 
-// singleDatabase returns the error for a MOVE or COPY that would use a database other than 0, or "".
+// singleDatabase returns the error for any MOVE, or for a COPY to a database other than 0. Otherwise it returns "".
 func (s *Session) singleDatabase(cmd *cache.Command, args [][]byte) string {
 	switch cmd {
 	case s.shared.move:

@@ -50,7 +50,8 @@ func (s *statement) verify(kind byte, body []byte) (err error) {
 	return err
 }
 
-// SameParameters reports whether other, which was prepared for the same Source, has the same parameter types.
+// SameParameters reports whether other, which was prepared for the same Source, has the same parameter types and key
+// columns.
 func (s *Statements) SameParameters(other *Statements) bool {
 	same := func(a, b *statement) bool { return slices.Equal(a.described.params, b.described.params) }
 	return same(&s.get.statement, &other.get.statement) && same(&s.set, &other.set) && same(&s.del, &other.del) &&
