@@ -11,7 +11,8 @@ var mysqlParameters = []string{
 }
 
 // ParseMySQL parses a MySQL or MariaDB URL. The format is as for Parse, but with one host, fewer parameters and no
-// defaults from the environment. A host that starts with a slash is the path of a Unix socket.
+// defaults from the environment. The user and the database are required. A host that starts with a slash is the path of
+// a Unix socket.
 func ParseMySQL(text string) (*Target, error) {
 	scheme, rest, _ := strings.Cut(text, "://")
 	place, query, _ := strings.Cut(rest, "?")

@@ -80,8 +80,9 @@ func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
 }
 
-// isOn parses a boolean. libpq treats only 1 as on, which would make "true" mean off, so we also accept true, yes and
-// on. Any other value means off, as in libpq. outbound.IsYes, which serves Redis URLs, would accept too many values.
+// isOn parses a boolean. libpq treats a value as on only if it starts with 1, which would make "true" mean off, so we
+// also accept true, yes and on. Any other value means off, as in libpq. outbound.IsYes, which serves Redis URLs, would
+// accept too many values.
 func isOn(value string) bool {
 	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }

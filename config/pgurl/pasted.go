@@ -16,7 +16,7 @@ var pastedScheme = regexp.MustCompile(`^(?i)(jdbc:)?(?:(postgres|postgresql|post
 
 // Translate converts a database URL from another library's format to the format of Parse or ParseMySQL:
 //
-//	jdbc:mysql://db/shop?user=app&useSSL=true&autoReconnect=true    mysql://db/shop?user=app&sslmode=require
+//	jdbc:mysql://db/shop?user=app&useSSL=true&autoReconnect=true    mysql://db/shop?sslmode=require&user=app
 //
 // It leaves a URL unchanged if one of those functions already accepts it, or if its scheme is unknown. Unknown
 // parameters are kept, so that parsing rejects them. If several parameters configure TLS, the strictest one wins.
@@ -84,7 +84,8 @@ type translation struct {
 	searchPath string
 }
 
-// Names and values are looked up in these tables in lowercase, without - and _; see folded.
+// Names and values are looked up in these tables in lowercase, without - and _; see folded. The exception is modes,
+// which uses libpq's exact spelling.
 var (
 	// ignoredParameters only tune the application's connection pool or driver.
 	ignoredParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
