@@ -2,7 +2,7 @@ package config
 
 import "strings"
 
-// IsSetting reports whether CONFIG recognizes name, as either a Duva setting or a Redis one.
+// IsSetting reports whether name is a Duva or Redis setting, including those that CONFIG does not expose.
 func IsSetting(name string) bool {
 	name = strings.ToLower(name)
 	return lookup(name) != nil || foreignNamed[name] != nil

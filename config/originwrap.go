@@ -196,7 +196,8 @@ func joinLines(first []string, more []*fileLine, hasLog bool) (words []string, r
 	return words, refused
 }
 
-// skipWrappedBehind removes `write behind` from origins that have it on a continuation line, if the server has no log.
+// skipWrappedBehind drops each continuation line that has `write behind`, along with any other options on that line, if
+// the server has no write-ahead log.
 func (l *loader) skipWrappedBehind(all []assignment) {
 	c := l.config
 	reason := needsLog

@@ -115,9 +115,9 @@ func passwordIn(data []byte) (string, error) {
 	return text, nil
 }
 
-// SecretIn extracts a cluster secret from the contents of its file. Files that differ only in encoding, line endings,
-// comments and whitespace around lines give the same secret. Binary data is only trimmed of surrounding whitespace. The
-// result is empty if the file contains no secret.
+// SecretIn extracts a cluster secret from the contents of its file. Text files that differ only in encoding (UTF-8 or
+// UTF-16), line endings, comments and whitespace around lines give the same secret. Any other data is only trimmed of
+// surrounding whitespace. The result is empty if the file contains no secret.
 func SecretIn(data []byte) []byte {
 	data = bytes.TrimSpace(data)
 	whole := data

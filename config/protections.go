@@ -23,8 +23,8 @@ func (l *loader) skipUnkeptReplicas() {
 	}
 }
 
-// shutdownWords drops the shutdown-on-sigterm options that have no effect in Duva, where a node always hands over its
-// shards, and keeps running if it cannot save.
+// shutdownWords drops the shutdown-on-sigint and shutdown-on-sigterm options that have no effect in Duva, where a node
+// always hands over its shards, and keeps running if it cannot save.
 func shutdownWords(words []string) []string {
 	words = slices.DeleteFunc(strings.Fields(strings.ToLower(strings.Join(words, " "))), func(word string) bool {
 		return slices.Contains([]string{"default", "now", "force", "safe", "failover"}, word)

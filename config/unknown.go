@@ -39,7 +39,8 @@ func sameLetters(a, b string) bool {
 	return slices.Equal(slices.Sorted(slices.Values([]byte(a))), slices.Sorted(slices.Values([]byte(b))))
 }
 
-// meantGuard is like misspelledGuard, but for a line in a file, which may also have a missing or extra space.
+// meantGuard is like misspelledGuard, but for a line in a file. It also recognizes guardSynonyms, and a guard with a
+// missing or extra space.
 func meantGuard(a assignment) string {
 	name := canonical(a.name)
 	if guard := misspelledGuard(name); guard != "" {
@@ -162,8 +163,8 @@ func (l *loader) unknownInEnv(a assignment) {
 	l.faults = append(l.faults, Fault{"variable", a.source, "environment", unknownGuard(guard)})
 }
 
-// unknownFlag skips, with a warning, a redis-server flag that Duva does not need. Any other unknown flag is probably a
-// typo, so it prevents startup.
+// unknownFlag skips a redis-server flag that Duva does not need. Any other unknown flag is probably a typo, so it
+// prevents startup. Lines that come from --include go to unknownInFile instead.
 func (l *loader) unknownFlag(a assignment) {
 	if a.included {
 		l.unknownInFile(a)
@@ -199,7 +200,7 @@ func (l *loader) refuseOtherWords() {
 	}
 }
 
-// namesPassword reports whether the configuration specifies how the default user authenticates.
+// namesPassword reports whether the configuration has requirepass, an ACL file, or a user line for the default user.
 func (c *Config) namesPassword() bool {
 	return c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" })
 }
@@ -247,8 +248,8 @@ func guardWithin(a assignment) string {
 	return ""
 }
 
-// guardBehind returns a guard that has been appended, with its value, to the end of a comment, or "". The stock
-// redis.conf ends with a comment.
+// guardBehind returns requirepass, aclfile or cluster-secret-file if that setting has been appended, with its value, to
+// the end of a comment, and otherwise "". This can happen because the stock redis.conf ends with a comment.
 func guardBehind(comment string) string {
 	words := strings.Fields(comment)
 	if len(words) < 2 {
