@@ -53,7 +53,8 @@ func (v *View) cutOff() bool {
 	return v.Replicated && v.LongLeaderless && !slices.ContainsFunc(v.present, led)
 }
 
-// leader returns the node that leads a replicated server, or nil if none is known.
+// leader returns the node that leads a replicated server, or nil if none is known. After a split, that is the leader of
+// the shard that holds slot 0.
 func (v *View) leader() *node {
 	if !v.member || !v.Shards[v.headShard()].Led {
 		return nil

@@ -85,7 +85,8 @@ func (SentinelReplies) refuseFailover(out *resp.Reply) {
 }
 
 // namedMaster returns the node to which clients should send writes, and whether writes can succeed there. If no leader
-// is known, it returns this node, which holds writes during an election.
+// is known, it returns this node, where writes wait for the election. In that case up is true only if this node is a
+// member and a majority of the voters is alive.
 func (v *View) namedMaster() (master *node, up bool) {
 	if l := v.leader(); l != nil {
 		return l, true
@@ -93,8 +94,8 @@ func (v *View) namedMaster() (master *node, up bool) {
 	return &v.nodes[v.self], v.member && v.electable(v.headShard())
 }
 
-// Switch returns the message to publish on SwitchChannel if the leader changed between two views, or nil if it did not.
-// Both views must have a leader.
+// Switch returns the message to publish on SwitchChannel if the leader's client address differs between two views, and
+// otherwise nil. Both views must have a leader.
 func Switch(from, to *View) []byte {
 	old, next := from.leader(), to.leader()
 	if old.Client == next.Client {
