@@ -14,7 +14,7 @@ import (
 //
 // In a cluster, there is no ordering across shards, so a round covers a single shard unless the client follows
 // redirects or the pipeline-order setting is "shard". The exceptions are the parts of a divided command, reads (see
-// parallel_read.go) and writes to keys that match spread-keys (see joinsSpreadWrites).
+// parallel_read.go) and, if pipeline-order is "home", writes to keys that match spread-keys (see joinsSpreadWrites).
 //
 // On a standalone server, the caller that runs the round makes all batches take effect at the same instant. But one
 // batch may pause partway, for long replies or a long command, after other batches have already run later commands. So
@@ -113,9 +113,9 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 	return true
 }
 
-// joinsSpreadWrites reports whether a command may join a round for a different shard, because it and all earlier
-// commands only write spread keys. Any other command waits for the next round. For example, a push to a job queue must
-// not overtake the values that were written for that job.
+// joinsSpreadWrites reports whether a command may join a round for a different shard, because pipeline-order is "home",
+// and the command and all earlier ones only write spread keys. Any other command waits for the next round. For example,
+// a push to a job queue must not overtake the values that were written for that job.
 func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte) bool {
 	if !s.shared.byHome.Load() || !s.shared.writesSpreadKeys(cmd, args) {
 		return false

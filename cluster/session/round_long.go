@@ -15,7 +15,8 @@ import (
 type Supplier interface {
 	// Lend reports whether the round may use this many more bytes until it is reset.
 	Lend(bytes int) bool
-	// Readable returns how many more bytes the round may read, or 0 if no input has arrived.
+	// Readable returns how many more bytes the round may read. This is a limit, not the amount of input that has
+	// arrived. It drops to 0 once Read finds no input.
 	Readable() int
 	// Read reads input without blocking, and returns the number of bytes read.
 	Read(buffer []byte) int

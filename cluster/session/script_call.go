@@ -52,7 +52,8 @@ func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditio
 	return args, forwarded
 }
 
-// setClientConditions sets the conditions that depend on the client.
+// setClientConditions sets the conditions that depend on the client. It sets none for the parts of a sweep that run
+// with all permissions (see script.SingleSweep.Privileged).
 func (s *Session) setClientConditions(c *script.Conditions, p *script.Script, args [][]byte) {
 	if w := s.division.singleSweepPlan(); w != nil && w.sweep.Privileged() {
 		return
@@ -304,8 +305,8 @@ func (r *Round) Brief(info script.InfoSections, channels script.ChannelList) {
 	}
 }
 
-// dropBriefedInfo reports whether an invocation needs INFO sections, and if so, removes it from this round's briefing.
-// The argument must be nil or the round's newest invocation.
+// dropBriefedInfo reports whether an invocation needs INFO sections, and if so, clears its whole briefing, because the
+// script has to wait for the next round. in must be nil or the round's newest invocation.
 func (r *Round) dropBriefedInfo(in *script.Invocation) bool {
 	if in == nil || r.invocations[r.invoked-1].briefing.sections == nil {
 		return false

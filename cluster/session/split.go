@@ -79,7 +79,9 @@ func (sh *Shared) layoutOf(to *Routes) *cache.Layout {
 	return to.Layout
 }
 
-// followSplit passes the rest of batch n to the children of its shard, which is no longer in the round's routes.
+// followSplit passes the rest of batch n to the children of its shard, which is no longer in the round's routes. If the
+// split made a replicated cluster sharded, the commands of this node's own clients are admitted again instead (see
+// readmit.go).
 func (s *Session) followSplit(r *Round, n int) {
 	b := &r.batches[n]
 	first := b.First
@@ -201,7 +203,8 @@ func (r *Round) flushHeirs(n int) {
 	}
 }
 
-// moveExec moves the transaction in an Exec round to the shard that now owns its slot.
+// moveExec moves the transaction in an Exec round to the shard that now owns its slot. If the client watches keys, the
+// transaction is aborted instead. If the split made a replicated cluster sharded, see readmitExec.
 func (s *Session) moveExec(r *Round) {
 	e, b := &r.exec, &r.batches[0]
 	switch {

@@ -1,8 +1,8 @@
 package session
 
 // noteKeys finds two keys of the given commands that are in different slots, and reports them to the node as an example
-// of what a shard split would break. With spread-keys, it prefers a pair that includes a key in the home shard, because
-// a transaction with only spread keys can be divided.
+// of what a shard split would break. With spread-keys, it prefers a pair that includes a key that fails the test from
+// divisibleKeys, because a transaction whose keys all pass it can be divided.
 func (s *Session) noteKeys(commands ...queued) {
 	if s.shared.HazardKeys == nil {
 		return
