@@ -16,7 +16,8 @@ import (
 
 // sharedSettings holds the settings that a replicated cluster's nodes share (see package settings). Clients see such a
 // cluster as one server, so a CONFIG SET on any node must apply to all of them and survive a failover. The values are
-// therefore stored in the meta group. A cluster that started out sharded only shares settings.Values.Sharded.
+// therefore stored in the meta group. A cluster that started out sharded shares at most notify-keyspace-events (see
+// settings.Values.Sharded).
 type sharedSettings struct {
 	view    *settings.Node // created lazily by values
 	settled bool           // this node has no changes left to store in the meta group
@@ -108,8 +109,9 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 	})
 }
 
-// storesSettings reports whether the meta group can store settings, possibly after an election. A leader of shard 0
-// counts too: after a restart it may be elected before the meta group's leader, and it proves that there is a quorum.
+// storesSettings reports whether the meta group can store settings, possibly after an election. It is enough that shard
+// 0 has a leader: after a restart, that leader may be elected before the meta group's, and it proves that there is a
+// quorum.
 func (a *memberActor) storesSettings() bool {
 	f := a.known()
 	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
@@ -125,7 +127,8 @@ func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
 	a.queueEdit(ownEdit(shareddefs.Settings, changes, done))
 }
 
-// keepSettings stores this node's startup values, and any values that CONFIG SET failed to store.
+// keepSettings stores this node's startup values, and any values that CONFIG SET failed to store. A cluster that
+// started out sharded stores nothing until the first CONFIG SET of a shared setting.
 func (a *memberActor) keepSettings() {
 	if a.settings.settled || a.edits.Busy() || !a.storesSettings() {
 		return
@@ -153,7 +156,8 @@ func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
 	})
 }
 
-// afterSettings calls done once the values have taken effect, and the published view reflects the redirect setting.
+// afterSettings calls done once the values have taken effect, and the published view reflects the redirect setting. It
+// also waits briefly for the values to reach the disk (see afterSettingsFile).
 func (a *memberActor) afterSettings(done func()) {
 	shown := answered{func(a *memberActor) {
 		if a.m.view.Load().Replicated != a.looksStandalone() {

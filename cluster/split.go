@@ -32,8 +32,8 @@ func (a *memberActor) split(args []string, reply func(string)) {
 	})
 }
 
-// splitLargeShards starts splitting the shards that are too large for the number of nodes, unless a node's settings or
-// its clients' usage prevent it.
+// splitLargeShards starts splitting the shards that are too large for the number of nodes, except those whose clients a
+// split would break. It does nothing if any member does not answer or has turned auto-split off.
 func (a *memberActor) splitLargeShards() {
 	maySurvey := a.mayPlan() && len(a.afterSurvey) == 0 && a.m.Node.Config().AutoSplit
 	if !maySurvey || !a.splits.BeginSurvey(a.moveFacts()) {
@@ -73,7 +73,8 @@ func (a *memberActor) endSplits() {
 
 // outlives reports whether g, a group that has a leader, is the child of a retired group and this node still has a
 // replica of one of its ancestors. A node that was removed from the cluster never receives a topology that shows the
-// split, and has none at all after a restart, so outlives retires the parent for it.
+// split, and has none at all after a restart, so outlives retires the parent on such a node, unless it is an in-memory
+// node.
 func (a *memberActor) outlives(g raft.Group) bool {
 	f := a.known()
 	l := groups.Lineage{Layout: f.Shown.Layout()}

@@ -229,8 +229,8 @@ func (a *memberActor) hearSpread(offered spreadkeys.Record) {
 }
 
 // keepSpread stores the list once the cluster has fixed it. If this node uses the same list, the first split can then
-// continue. In a replicated cluster, a member with a different list keeps serving until the shard splits, because slots
-// do not affect placement before then.
+// continue. If it uses a different list, keepSpread stops the server. In a replicated cluster, however, such a member
+// keeps serving until the shard splits, because slots do not affect placement before then.
 func (a *memberActor) keepSpread() {
 	m, s := a.m, &a.m.spread
 	if fixed := spreadkeys.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {

@@ -15,8 +15,9 @@ import (
 	"duva/persist/vfs"
 )
 
-// A standalone server can turn its write-ahead log on and off, and must not lose keys even if the process dies halfway
-// through. The log itself is in journal.go. This file implements the three transitions:
+// A standalone server can turn its write-ahead log on and off, and must not lose persisted keys even if the process
+// dies halfway through. A new log protects writes only once it has its first snapshot. The log itself is in journal.go.
+// This file implements the three transitions:
 //
 //	CONFIG SET appendonly yes  Journal.begin creates a log for a running server
 //	CONFIG SET appendonly no   journalPort's methods end the log, once all keys are in an RDB file
@@ -133,8 +134,9 @@ var errOriginsInLog = errors.New("this directory contains a standalone server's 
 	"ORIGIN LIST shows no pending writes, run SAVE, stop the server, and move " +
 	datadir.LogFiles() + " away")
 
-// HandOver replaces a standalone server's write-ahead log with an RDB file, if cfg asks for a replicated server.
-// Regardless of cfg, it also completes an earlier call that was interrupted. newSystem creates the actor system that
+// HandOver replaces a standalone server's write-ahead log with an RDB file, if cfg asks for a replicated server. It
+// fails if there is such a log and cfg has origins. Regardless of cfg, it finishes deleting a log that has a
+// handOverMark, left by an interrupted HandOver or CONFIG SET appendonly no. newSystem creates the actor system that
 // replays the log. No server may be running on the disk.
 func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalPorts) error {
 	disk := ports.Disk
