@@ -20,7 +20,7 @@ const BranchLevel = level.Branches
 // Closed reports whether the shard is waiting for all members to drop their replicas before it restarts.
 func (s *Shard) Closed() bool { return s.Branch%2 == 1 }
 
-// branch applies a branch entry. It closes each listed shard that has an empty placement, and reopens the rest.
+// branch applies a branch entry. Each shard in the entry is closed if its placement is empty, and reopened otherwise.
 func (t *Topology) branch(e *Entry) (refusal string) {
 	switch {
 	case t.Level < BranchLevel:
