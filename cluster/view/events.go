@@ -38,8 +38,8 @@ func ReplicaEvents(from, to *View) (events [][2]string) {
 // down reports whether Sentinel clients should avoid the node.
 func (n *node) down() bool { return n.Health >= Suspect || !n.Linked }
 
-// Successor returns the follower that SENTINEL FAILOVER promotes: the healthy voter with the highest replication
-// offset. If there is none, it returns an error reply for the client.
+// Successor returns the follower that SENTINEL FAILOVER promotes: among the healthy voters that are not draining, the
+// one with the highest replication offset. If there is none, it returns an error reply for the client.
 func (v *View) Successor() (id raft.NodeID, errReply string) {
 	if v.leader() == nil {
 		return id, errNoMaster

@@ -7,7 +7,9 @@ import (
 )
 
 // A replicated cluster that has been split into shards still looks like a single server as long as its nodes forward
-// commands. Sentinel clients need a master. Any node could serve as one, so all nodes report the leader of slot 0.
+// commands. Sentinel clients expect exactly one master, but each shard now has its own leader. Any node can serve them
+// by forwarding, so the choice is arbitrary. To agree, the nodes report the leader of the shard with slot 0. A node
+// that does not know that leader falls back to itself (see namedMaster).
 
 // grown reports whether the cluster still presents itself as replicated, but has more than one shard.
 func (v *View) grown() bool { return v.Replicated && len(v.present) > 1 }
