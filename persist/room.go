@@ -47,14 +47,16 @@ type Room struct {
 	// snapshots have been failing for too long (see Overfull).
 	Full bool
 
-	Urgent bool // the log is near its limit or has reached its Budget: snapshots must not be postponed
+	Urgent bool // Full is set, or the log is near its limit or has reached its Budget: don't postpone snapshots
 
-	Entries int64 // bytes left for entries; an entry that deletes keys is allowed even if Full is set
-	// Follow is Entries plus part of the reserve. It lets a follower accept small entries, such as deletions, from a
-	// leader that has more free space.
+	// Entries is the number of bytes left for entries, excluding the reserve. It also drops to 0 once the log is well
+	// past its limit. An entry that deletes keys may use these bytes even if Full is set.
+	Entries int64
+	// Follow is the number of bytes left, including part of the reserve. It lets a follower accept small entries, such
+	// as deletions, from a leader that has more free space.
 	Follow int64
-	// Last is Entries plus most of the reserve, for entries that delete all keys. The rest of the reserve is left for
-	// the next startup.
+	// Last is the number of bytes left, including most of the reserve. It is for entries that delete all keys. The rest
+	// of the reserve is left for the next startup.
 	Last int64
 }
 
@@ -269,7 +271,8 @@ func (l *Log) segmentBytes() int64 {
 func (l *Log) snapshotMargin() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
 
 // reserve returns the segment space that ordinary entries may not use. It is set aside for startup, the elections that
-// follow, and entries that empty the shards. The latter may use nearly all of it, because they end the shortage.
+// follow, and entries that empty the shards. Those entries may use nearly all of it, because they end the shortage. A
+// follower may also use a part; see Room.Follow.
 func (l *Log) reserve() int64 { return min(reserveBytes, l.opt.SegmentBytes/4) }
 
 // affordable returns the largest size, up to wanted, of a new segment that fits on the disk.

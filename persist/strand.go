@@ -16,7 +16,7 @@ type Strand struct {
 	Snapshots []Snapshot
 
 	Dropped bool   // the node has deleted the replica, so the group may have any number of later entries
-	Halted  string // why the replica was halted after damage (see the Votes kind of Doubt); empty if it was not
+	Halted  string // why the replica was halted (see the Votes kind of Doubt); empty if it was not
 	// Kept is the time of the latest Log.Keep that retained the strand's end, if the segments after it were deleted,
 	// and otherwise 0. The strand holds all the entries that the replica had at that time.
 	Kept int64
