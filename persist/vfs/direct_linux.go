@@ -74,7 +74,7 @@ const stagedBytes = 32 << 10
 // write writes p to a file opened with O_DIRECT and O_DSYNC. If ok is false, the caller must write all of p in some
 // other way.
 func (s *syncer) write(fd uintptr, p []byte, off int64) (errno syscall.Errno, ok bool) {
-	// A slow disk can block io_submit, which sends it the data. So avoid it while resting reports a recent slow write.
+	// io_submit sends the data to the disk, and can block if the disk is slow. So avoid it after a recent slow write.
 	if resting() || !s.mu.TryLock() {
 		return 0, false
 	}

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 )
 
-// Erase durably deletes a file. If the file does not exist, it writes nothing, and so succeeds even on a read-only
-// disk.
+// Erase durably deletes a file in the disk's top directory, which is the only directory that it syncs. If the file does
+// not exist, it writes nothing, and so succeeds even on a read-only disk.
 func Erase(disk Disk, name string) error {
 	file, err := disk.Open(name, Read)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -6,11 +6,12 @@ import (
 )
 
 // Private returns a view of disk for files that contain secrets. Files created through it with OpenNew (and therefore
-// with Replace or WriteFile) have mode 0600 from the start, regardless of the umask.
+// with Replace or WriteFile) have mode 0600 from the start, regardless of the umask. On Windows, they inherit their
+// directory's permissions instead.
 //
-// The file still inherits the owner and group of OpenNew's model file. The group keeps its permissions if they were
-// evidently set on purpose: that is, if the model's group differs from the default for new files, or if the model is
-// not accessible to other users.
+// On Linux, the file still inherits the owner and group of OpenNew's model file. The group keeps its permissions if
+// they were evidently set on purpose: that is, if the model's group differs from the default for new files, or if the
+// model is not accessible to other users.
 func Private(disk Disk) Disk { return privateDisk{disk} }
 
 type privateDisk struct{ Disk }
