@@ -34,7 +34,7 @@ type testimony struct {
 // comparison is the latest comparison that a replica has heard of.
 type comparison struct {
 	term   Term
-	number Round // counts the comparisons within the term
+	number Round // increases with each comparison in the term
 	index  Index
 	own    testimony
 	order  uint64 // sequence number of the last SnapDigest, used to ignore stale results
@@ -42,7 +42,8 @@ type comparison struct {
 	disputed bool // see View.Disputed
 }
 
-// beginComparison asks the responsive members for their digests, unless a comparison is already in progress.
+// beginComparison asks the responsive members for their digests. It does nothing unless this replica is a settled
+// leader, the group is not sealed, and no comparison is in progress.
 func (m *Machine) beginComparison() {
 	if !m.settled() || m.lead.compareAt != 0 || m.config().Sealed {
 		return

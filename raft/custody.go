@@ -76,8 +76,8 @@ func (m *Machine) mayDelete(msg *Message) bool {
 }
 
 // mayExcuse reports whether the replica is waiting to halt because of lost entries, and the fsync policy may allow that
-// loss. It does not if anything was committed since startup, because the group then still had all entries after the
-// power failure.
+// loss. The policy excuses nothing once an entry has been committed since startup, because the group then still had all
+// entries after the power failure.
 func (m *Machine) mayExcuse() bool {
 	c := &m.custody
 	return c.halt.Kind == CommittedLost && c.halt.Index > c.unsynced.From && m.commit == c.unsynced.To

@@ -10,7 +10,8 @@ type Laggard struct {
 const (
 	// progressWithin is how recently a Laggard must have acknowledged something, unless it is Installing.
 	progressWithin = 2000 * Millisecond
-	// streamPause is how long a volatile leader tolerates silence from a learner or a snapshot stream's receiver.
+	// streamPause is how long a learner or a snapshot stream's receiver may be silent, in a volatile group, and still
+	// count as a Laggard.
 	streamPause = 1000 * Millisecond
 )
 
@@ -35,7 +36,8 @@ func (p *peer) has() Index {
 	return p.match
 }
 
-// lags reports whether a peer is behind, and the log still has the entries that it needs.
+// lags reports whether a peer is catching up or falling behind, and the log still has the entries that it needs. Merely
+// missing the latest entries doesn't count.
 func (m *Machine) lags(p *peer) bool {
 	switch {
 	case p.file != nil:

@@ -74,7 +74,8 @@ func (s *stopwatch) add(sample, now Time) {
 // grantsLeases reports whether followers are requesting leases from this leader. If not, none of them holds one.
 func (m *Machine) grantsLeases() bool { return m.now < m.lead.leases.until }
 
-// timePeers measures how quickly the peers respond. majority is the last entry that a majority of the voters have.
+// timePeers measures how quickly the peers respond, starts a rest for each overdue holder, and clears expired leases.
+// majority is the last entry that a majority of the voters have.
 func (m *Machine) timePeers(majority Index) {
 	m.lead.leases.commits.follow(m.log.last, majority, m.now)
 	for i := range m.lead.peers {

@@ -50,7 +50,8 @@ func (m *Machine) leadWhileOdd() {
 	m.handOver()
 }
 
-// rebuildSubject returns Message.Subject for a HeartbeatResp: this replica if it wants a new state, and otherwise 0.
+// rebuildSubject returns Message.Subject for a HeartbeatResp: this replica if it wants a new state and its disk is not
+// full, and otherwise 0.
 func (m *Machine) rebuildSubject() ReplicaID {
 	if m.asksRebuild && !m.disk.full {
 		return m.self

@@ -1,9 +1,9 @@
 package raft
 
 // After a restart or a snapshot installation, a replica may need minutes to apply its log. It votes and stores entries
-// in the meantime, but as a leader it could not serve anyone. So it counts as unfit: it campaigns later than the
-// others, and offers them the leadership if it wins. It never refuses to lead, because it may have the only complete
-// log.
+// in the meantime, but as a leader it could not serve anyone. So while the replay is slow, it counts as unfit: it
+// campaigns later than the others, and offers them the leadership if it wins. It never refuses to lead, because it may
+// have the only complete log.
 
 // promptLap is the longest that a lap (see replay) may take for the replica to count as caught up.
 const promptLap = 500 * Millisecond
@@ -52,7 +52,7 @@ func (m *Machine) replayGoal() Index {
 }
 
 // loading returns View.Loading. Only a leader can tell whether a log's last entries are committed. After Options.Unsure
-// without a leader, the state is considered as complete as it can get.
+// without a leader, it is enough to have applied the entries that are known to be committed.
 func (m *Machine) loading() bool {
 	switch {
 	case m.role == Vacant || m.role == Halted:

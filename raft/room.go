@@ -31,8 +31,8 @@ func (m *Machine) FollowersHaveRoom(bytes int) bool {
 	})
 }
 
-// YieldsForRoom reports whether this leader is about to hand over leadership to a voter whose disk is also full, but
-// has more room.
+// YieldsForRoom reports whether this leader is nearly out of room, and could hand over leadership to a voter whose disk
+// is also full, but has more room.
 func (m *Machine) YieldsForRoom() bool { return m.roomier() != nil }
 
 // roomier returns the voter that YieldsForRoom describes, or nil.

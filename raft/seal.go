@@ -14,8 +14,9 @@ package raft
 // and append immediately, and applies entries after InInherit. It depends on ("leans on") its parent's files until it
 // has its own snapshot.
 
-// Birth creates a child's replica. It does nothing if the Machine has, or once had, that replica or a later one. If
-// only Self is set in its Point, the replica is empty: it can vote, and gets a snapshot from its leader.
+// Birth creates a child's replica. It does nothing if the Machine has any replica, once had that replica or a later
+// one, or is in a later branch. If only Self is set in its Point, the replica is empty: it can vote, and gets a
+// snapshot from its leader.
 type Birth struct {
 	Point
 	Branch uint32 // the parent's branch
@@ -27,7 +28,8 @@ func (m *Machine) beginSeal(id uint64) {
 	m.transfer.seals, m.transfer.id, m.transfer.holdAt = true, id, m.now
 }
 
-// judgeSeal returns NotCaughtUp if some member is so far behind that waiting for it would only delay clients.
+// judgeSeal returns NotCaughtUp if some member is unresponsive or not keeping up, so that waiting for it would only
+// delay clients.
 func (m *Machine) judgeSeal() Reason {
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; !m.answers(p) || !m.keepsUp(p.id) {
@@ -68,7 +70,7 @@ func (m *Machine) beforeSeal(i Index) Index {
 }
 
 // Legacy returns the starting point for this node's replicas of the children. If the seal is not both committed and
-// durable here, sealed is false, and those replicas would be empty.
+// durable here, or the replica has halted, sealed is false, and those replicas would be empty.
 func (m *Machine) Legacy() (b Birth, sealed bool) {
 	b = Birth{Point{Self: m.self}, m.fence.Branch}
 	c := *m.settledConfig()
@@ -97,9 +99,9 @@ func (m *Machine) beBorn(b *Birth) {
 	m.snap = snapshots{floor: b.Index, installing: true, leans: true}
 }
 
-// inherit records that the state machine has received its part of the parent's state. It takes the child's first
-// snapshot right away, because committing an entry first may need an empty replica, which cannot acknowledge entries
-// until it has that snapshot.
+// inherit records that the state machine has received its part of the parent's state. Unless the replica is volatile,
+// it takes its first snapshot right away, because committing an entry first may need an empty replica, which cannot
+// acknowledge entries until it has that snapshot.
 func (m *Machine) inherit(campaigns bool, history []Run) {
 	if !m.snap.leans || !m.snap.installing || m.role == Halted {
 		return

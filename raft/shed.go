@@ -10,7 +10,7 @@ package raft
 // the rejections that it then sends.
 func (m *Machine) SetShedding(allowed bool) { m.sheds = allowed }
 
-// shedFor drops the state when a stream starts, unless the stream's last entry is in the log.
+// shedFor drops the state when a stream starts, if shedding is allowed and the stream's last entry is not in the log.
 func (m *Machine) shedFor(stream *SnapRef) {
 	if m.sheds && m.snap.shed == 0 && m.handed > 0 && !m.contains(stream) {
 		m.comparison.own = testimony{}

@@ -62,7 +62,7 @@ func (m *Machine) precedes(a, b *peer) bool {
 	return a != b && string(a.node[:]) < string(b.node[:])
 }
 
-// withholds reports whether the entries that a peer needs are being held until the next multiple of Lag.
+// withholds reports whether the entries that a peer needs are being held for the next batch.
 func (m *Machine) withholds(p *peer) bool {
 	return p.lag.spare && p.next <= m.log.last && m.waitsForLag(p.lag.fed)
 }
@@ -146,8 +146,8 @@ func (m *Machine) repeatRound(p *peer) {
 // noteWaiting records that a peer's clients are waiting for this leader.
 func (m *Machine) noteWaiting(p *peer) { p.lag.waited = m.now + waitedFor }
 
-// noteAsking is like noteWaiting, but for a read. An occasional read, such as a health check, must not double the
-// number of messages for long.
+// noteAsking is like noteWaiting, but for a read index or lease request. An occasional read, such as a health check,
+// must not double the number of messages for long.
 func (m *Machine) noteAsking(p *peer) {
 	p.lag.waited = min(max(p.lag.waited, m.now)+askedFor, m.now+waitedFor)
 }

@@ -112,8 +112,8 @@ func (m *Machine) streams() bool {
 	return false
 }
 
-// beginStream requests a snapshot for a peer that is waiting for a stream. number must be higher than that of every
-// earlier stream.
+// beginStream requests a snapshot for a peer that is waiting for a stream, unless another stream is in progress. number
+// must be higher than that of every earlier stream.
 func (m *Machine) beginStream(number uint64) {
 	p := m.unserved()
 	if p == nil || m.streams() {
