@@ -16,8 +16,8 @@ type unpackedPiece struct {
 	bytes []byte // never reused for another piece, because other replies may still refer to it
 }
 
-// packLastPiece compresses the part that grow has just sealed, if the reply is a long Vital one and the part owns its
-// whole buffer.
+// packLastPiece compresses the part that grow has just sealed, if the reply is a long Vital one with a codec, and the
+// part owns its whole buffer.
 func (r *Reply) packLastPiece() {
 	p := &r.parts[len(r.parts)-1]
 	if !r.Vital || !r.packs() || r.length < plainVitalPieces*r.Bounds.piece() || p.held != len(p.bytes) {

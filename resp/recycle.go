@@ -23,8 +23,8 @@ type loan struct {
 	returned bool // see Parser.Return
 }
 
-// maxLoans limits the number of loans per round, which is one read and the commands parsed from it. Any further
-// arguments get ordinary garbage-collected buffers.
+// maxLoans limits the number of loans per round, which lasts from one call to Parser.Buffer or Parser.Release until the
+// next. Any further arguments get ordinary garbage-collected buffers.
 const maxLoans = 32
 
 // HasLoans reports whether Return may have an effect in this round.

@@ -11,7 +11,7 @@ import (
 
 const (
 	// privateBytes limits the total size of the private copies of values that all long replies hold. Copying is faster
-	// than sharing, so replies share values only beyond this limit.
+	// than sharing, so a reply starts to share the values that it would copy only when this limit is reached.
 	privateBytes = 8 << 20
 
 	// minSharedBytes is the length of the shortest value that is worth sharing.
@@ -33,7 +33,7 @@ type Shared struct {
 	WhenGarbage func(object *byte, f func()) (stop func())
 
 	// Room returns the memory available for the shared values plus one long reply. A reply that needs more is replaced
-	// by an error. Room may be nil.
+	// by an error, unless it is Vital or smaller than crowdedFrom. Room may be nil.
 	Room func() int64
 
 	private atomic.Int64 // see privateBytes
@@ -45,7 +45,7 @@ type Shared struct {
 }
 
 type sharedValue struct {
-	bulk       []byte // the encoded value; immutable
+	bulk       []byte // immutable; a whole bulk string, part of one, or compressed bytes (see Shared.acquire)
 	hash       uint64
 	references int
 	packing
