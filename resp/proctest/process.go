@@ -35,7 +35,7 @@ type Process struct {
 // Start starts a program and records its standard output and standard error. logs lists any files that it logs to.
 //
 // When the test ends, the process is killed, and the test fails if the output reports a panic, a data race or diverged
-// replicas. A failed test prints the end of the output of every process that it did not stop.
+// replicas. A failed test prints the end of the output of every process that it did not stop or wait for.
 func Start(t testing.TB, cmd *exec.Cmd, logs ...string) *Process {
 	t.Helper()
 	out, err := os.Create(filepath.Join(t.TempDir(), "output")) // with a pipe, Wait would also wait for child processes
