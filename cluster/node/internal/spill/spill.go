@@ -7,8 +7,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// ErrNoRoom is returned by Push if the Queue would take more than half of the free disk space, which the write-ahead
-// log needs too.
+// ErrNoRoom is returned by Push if the file would become larger than the disk space that remains free. The write-ahead
+// log needs that space too.
 var ErrNoRoom = errors.New("the temporary file would take more than half of the free disk space")
 
 // Queue is a FIFO of bytes in a temporary file. It is not safe for concurrent use.
