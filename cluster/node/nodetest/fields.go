@@ -13,7 +13,7 @@ type Fields struct {
 	key       string
 	deadlines map[string]int64 // expiration times of the fields that the client has set
 	rest      []Command        // the remaining commands of the current transaction
-	until     int64            // the earliest expiration time after the WATCH
+	until     int64            // the earliest field expiration time as of the last WATCH, or 0 if none
 
 	Aborted int // number of transactions that were aborted because a field had expired
 }

@@ -8,8 +8,9 @@ import (
 	"duva/cluster/origin"
 )
 
-// Notices simulates the connection on which a database streams its commits to one node. Like logical replication, it
-// may announce a commit before that commit is visible to loads. It implements freshness.Barriers.
+// Notices simulates the connection on which a database streams its commits to one node. As in logical replication, a
+// commit may enter the stream before it is visible to loads. Its notice and all later ones are held back until it is.
+// Notices implements freshness.Barriers.
 type Notices struct {
 	Later   func(f func())                       // calls f after the connection's latency
 	Sending func(keys [][]byte) (handled func()) // optional; observes each notice, where nil keys means all keys
@@ -44,7 +45,7 @@ func (n *Notices) connect() {
 	})
 }
 
-// Cut drops the connection. It passes a function that reconnects to the callback, which must call it after a delay.
+// Cut drops the connection. If there was one, Cut then runs the callback, which must call connect after a delay.
 func (n *Notices) Cut(after func(connect func())) {
 	if n.link == 0 {
 		return
