@@ -67,9 +67,9 @@ func (a *dumpLoader) prepareShardActors() (pauses bool) {
 	return true
 }
 
-// endStored runs after the last part of a load. If the load had compressed values, it sends an extra, empty part that
-// requests a training round, and returns true. The loader gets that part back when the round ends, so the writes that
-// follow are compressed with the loaded dictionaries.
+// endStored runs after the last part of a load. If the load succeeded and had compressed values, it sends an extra,
+// empty part that requests a training round, and returns true. The loader gets that part back when the round ends, so
+// the writes that follow are compressed with the loaded dictionaries.
 func (a *dumpLoader) endStored() (waits bool) {
 	l := a.load
 	if err := l.stored.EndFile(); err != nil {

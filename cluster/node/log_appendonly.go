@@ -16,9 +16,9 @@ import (
 
 // CONFIG SET appendonly yes starts a write-ahead log on a running standalone node without origins. The journal actor
 // exists from startup, because the list of tokens cannot change, but it is idle until then. The command holds all
-// actors, and from that instant on, all writes go through the journal. Rounds that were planned earlier are returned to
-// their clients, which resend them to the journal (see bypassesLog). The first snapshot adds the existing keys to the
-// log while clients keep writing. The log is then complete, and the command replies.
+// actors, and from that instant on, all writes go through the journal. Writes that were already on their way to the
+// shard actors are returned to their clients, which resend them to the journal (see bypassesLog). The first snapshot
+// adds the existing keys to the log while clients keep writing. The log is then complete, and the command replies.
 
 // BeginLog creates a log for a running node, using the settings in cfg. From then on, the log calls the node just like
 // one that existed at startup. It calls snapshotted, on any goroutine, after each attempt to write its first snapshot.
@@ -109,7 +109,7 @@ func (a *nodeActor) firstSnapshot(m firstSnapshot) {
 }
 
 // bypassesLog reports whether a batch for the shard actors contains a write that must go through the journal instead,
-// because the log was started after its round was planned.
+// because the log was started after the batch's round (a group of commands that run together) was planned.
 func (n *Node) bypassesLog(b *cache.Batch) bool {
 	return len(n.ports.Origins) == 0 && n.journaled() && commit.HasWrite(b)
 }

@@ -28,9 +28,9 @@ func (a *shardActor) readLocally(s *logState, r *request, reads config.Reads) bo
 	return true
 }
 
-// readLeased runs a read-only batch under this node's leader lease. It returns false if there is no lease. If the lease
-// expires before the batch completes, another leader may have changed the values, so it discards the replies and also
-// returns false.
+// readLeased runs a read-only batch under this node's leader lease. It returns false if there is no lease, or if a new
+// leader may still hold old values of an origin's keys. If the lease expires before the batch completes, another leader
+// may have changed the values, so it discards the replies and also returns false.
 func (a *shardActor) readLeased(s *logState, r *request) bool {
 	cluster, b := a.node.ports.Cluster, r.batch
 	if !cluster.Leased(s.Number, s.Index()) || s.origins.CleansUp() {

@@ -17,8 +17,8 @@ func (n *Node) PrepareRestart(spent time.Duration, done func()) {
 	n.ports.PrepareRestart(stopSnapshotTime-spent, done)
 }
 
-// preparesRestart reports whether a shutdown may take snapshots. It may not while a script is running, because it must
-// not wait for one.
+// preparesRestart reports whether a shutdown may take snapshots. The node must have a log and must not be loading its
+// keys. No script may be running either, because the shutdown must not wait for one.
 func (n *Node) preparesRestart() bool {
 	return n.ports.PrepareRestart != nil && n.HasLog() && !n.incomplete() && !n.RunsScript()
 }
@@ -30,7 +30,8 @@ func (n *Node) NeedsUses() bool {
 	return evictsByUse(cfg) && cfg.MaxMemory > 0 && n.memory.ofOwners() > cfg.MaxMemory/2
 }
 
-// ReplaysSlowly reports whether replaying the log would spend most of its time compressing values.
+// ReplaysSlowly reports whether replaying the log is likely to spend most of its time compressing values. It judges
+// that by how much memory compression saves.
 func (n *Node) ReplaysSlowly() bool {
 	return n.Config().Compression && n.memory.compression.saved.Load() > n.memory.ofOwners()/2
 }

@@ -161,7 +161,7 @@ type readShard struct {
 var errUnconfirmed = errors.New("its leader cannot confirm that it still leads")
 
 // confirm runs the empty read on the given shards, which must belong to this actor. On error it calls failed. Otherwise
-// it runs the second callback on the actor.
+// it runs the success callback on the actor.
 func (a *shardActor) confirm(shards []readShard, failed func(error), then func()) {
 	join, batches := new(actor.Join), make([]cache.Batch, len(shards))
 	join.Add(len(shards))

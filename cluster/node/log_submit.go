@@ -54,7 +54,8 @@ func (n *Node) Submitted(from [20]byte, term uint64, data []byte) {
 // Declined delivers the leader's call to Submitter.Decline. It is safe for concurrent use.
 func (n *Node) Declined(id uint64, end End) { n.tellFromPeer(declined{id: id, end: end}) }
 
-// tellFromPeer sends m to the only shard actor. It returns false if commit.MostGuests messages are already queued.
+// tellFromPeer sends m to the actor of shard 0. It returns false if commit.MostGuests such messages are already queued,
+// or if the actor's mailbox rejects m.
 func (n *Node) tellFromPeer(m shardMessage) bool {
 	if n.fromPeers.Add(1) > commit.MostGuests || !n.shardRefs[0].Tell(m) {
 		n.fromPeers.Add(-1)
@@ -74,7 +75,8 @@ func (a *shardActor) returnIfReplicaLost(s *logState) {
 	}
 }
 
-// lostReplica reports whether this node is a follower whose clients must not use its replica.
+// lostReplica reports whether this node is a follower that submits its own entries, but no longer has a replica that
+// its clients may use.
 func (a *shardActor) lostReplica(s *logState) bool {
 	routes := a.node.shared.Routes()
 	return s.Submits && !s.Leads() && routes != nil && !routes.Shards[0].Held

@@ -7,7 +7,8 @@ import (
 
 // A short command or script can add far more data than its own length. If a logged one exhausted memory, it would kill
 // every replica, and do so again on every restart. Each log entry and each script therefore gets a growth bound, with
-// or without maxmemory, and fails if it would exceed it. The ledger derives the bound from the free memory.
+// or without maxmemory, and fails if it would exceed it. The ledger derives the bound from the free memory, so there is
+// none if the machine's size is unknown.
 
 // budgetAt returns ledger.Sheet.Budget, assuming that the node's keys use the given number of bytes.
 func budgetAt(n *Node, keys int64) (bound, spare cache.Mebibytes) {

@@ -27,7 +27,7 @@ type nextStart struct {
 	changedUser   string // a user that it would add, delete or change, or ""
 	losesPassword bool   // the default user would reject the password in requirepass's file
 
-	ignoredUsers string // quoted names of configured users that differ from the cluster's, or ""
+	ignoredUsers string // quoted names of the users whose configuration the cluster overrides, or ""
 	loadsFetched bool   // the directory has an RDB file, and restore-from has fetched one
 }
 
@@ -54,8 +54,8 @@ func (c *startCheck) poll(n *Node) *nextStart {
 // checkNextStart loads the settings and users as a restart would, and compares them with the current ones.
 //
 // It also starts accepting a rotated password, unless it finds that a restart would reject that password and so lock
-// out the applications that had switched to it. It never withdraws a password once accepted, since applications may
-// already be using it.
+// out the applications that had switched to it. Once accepted, the password stays valid even if a later check finds
+// that problem, since applications may already be using it. Another rotation replaces it.
 func checkNextStart(n *Node) {
 	w, present := &n.nodeActor.watched, n.Users()
 	r := cmp.Or(w.secrets.rotation.Load(), new(rotation))

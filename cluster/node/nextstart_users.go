@@ -32,7 +32,7 @@ func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotat
 	}
 	defined, changed := definedUsers(own, bare), changedUsers(present, own, r)
 	ownsDefault := n.ports.Cluster.OwnsDefault()
-	// The cluster does not override the default user, so this node's requirepass setting still applies to it.
+	// If the cluster does not store the default user, this node's requirepass setting still applies to that user.
 	if !ownsDefault && !hasName(defined, acl.Default) {
 		changed = slices.DeleteFunc(changed, func(name string) bool { return name == acl.Default })
 	}

@@ -83,8 +83,8 @@ func (n *Node) HearBroadcast(from [20]byte, frame []byte) {
 	n.pubsubQueue.offer(broadcastFrame{from, frame}, len(frame))
 }
 
-// FlushMessages calls done once the other nodes have received all messages published on this node. It waits for at most
-// a second, and does not wait for unresponsive nodes.
+// FlushMessages calls done once the other nodes have received all messages published on this node. It does not wait for
+// unresponsive nodes, and gives up a second after the node actor has handled the request.
 func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{done}) }
 
 // start initializes the node actor's broadcaster.
@@ -97,8 +97,8 @@ func (b *broadcaster) start(a *nodeActor) {
 	}
 }
 
-// usesHub reports whether messages go through the Hub. While any member runs an older release, they are sent without
-// sequence numbers instead.
+// usesHub reports whether messages go through the Hub. While any member's release is too old to have a Hub, they are
+// sent without sequence numbers instead, and may be lost unnoticed.
 func (b *broadcaster) usesHub() bool { return b.hub != nil && !b.audience.Older }
 
 // publish sends a message to the subscribers on all nodes, and returns the number of local subscribers. If done is not
@@ -297,8 +297,8 @@ func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 
 // Relayed implements broadcast.Ports.
 func (b *broadcaster) Relayed(m broadcast.Message) {
-	// With local reads, a subscriber could receive the message before the local replica has the write that published
-	// it.
+	// With local reads, we ignore the relayed copy. Otherwise a subscriber could receive the message before the local
+	// replica has the write that published it.
 	if !b.ReadLocally(m.Place.Shard) {
 		b.expect(m, string(m.Text))
 	}

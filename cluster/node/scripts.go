@@ -186,7 +186,7 @@ func (c *Client) endPrefetch(w *work) {
 	c.post(w, w.prefetchFor)
 }
 
-// collectFacts fetches the given INFO sections, and the channels from all nodes that match q, and passes them to the
+// collectFacts fetches the given INFO sections, and from all nodes the channels that match q. It passes both to the
 // callback.
 func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(script.InfoSections, script.ChannelList)) {
 	a := n.nodeActor

@@ -21,9 +21,9 @@ import (
 //	client --> node actor --+--> each shard actor: confirms its shards are current, then searches them (shardScan)
 //	                        +--> FT._PART SEARCH to each other leader, which does the same and returns a partial result
 //
-// All shards are searched concurrently. Those that have not answered are asked again, and after leaderWait the client
-// gets an error. It never gets a result that covers only some shards. If a shard splits before answering, its children
-// are asked instead.
+// All shard actors search concurrently, each taking its own shards one after another. Shards that have not answered are
+// asked again, and after leaderWait the client gets an error. It never gets a result that covers only some shards. If a
+// shard splits before answering, its children are asked instead.
 
 // query describes one round of a search, which is one pass over all shards. Some searches need several rounds. A query
 // must not change until all shards have answered.
