@@ -110,8 +110,8 @@ func (cs *cursors) sweep() {
 	}
 }
 
-// use runs FT.CURSOR, with args starting at the subcommand. If this node does not have the cursor, it appends nothing
-// and returns false.
+// use runs FT.CURSOR, with args starting at the subcommand. If this node does not have the cursor, or the cursor has a
+// different owner, use appends nothing and returns false.
 func (cs *cursors) use(owner string, args [][]byte, r *resp.Reply) bool {
 	id, err := strconv.ParseInt(string(args[2]), 10, 64)
 	reads, count := cache.Is(args[0], "read"), int64(0)

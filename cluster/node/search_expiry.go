@@ -20,7 +20,7 @@ type indexExpiry struct {
 	busy      bool
 }
 
-// expiryRetry is the delay after a failed attempt.
+// expiryRetry is the delay before an index is checked again, after an inconclusive check or a failed drop.
 const expiryRetry = 10 * time.Second
 
 // observe updates the deadlines with all uses so far, and returns them.

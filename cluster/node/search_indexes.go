@@ -162,8 +162,8 @@ func (x *indexes) beginRefresh() {
 	})
 }
 
-// keepingDropped wraps change so that a standalone server saves its definitions for --recover before dropping all of
-// them, as a flush does. Unlike a cluster's log, a standalone server's log does not contain them.
+// keepingDropped wraps change so that a standalone server with a log saves its definitions for --recover before a
+// change drops all of them, as a flush does. Unlike a cluster's log, a standalone server's log does not contain them.
 func (x *indexes) keepingDropped(change indexset.Change) indexset.Change {
 	n := x.node
 	return func(present *indexset.Set) (*indexset.Set, error) {

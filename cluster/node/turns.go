@@ -88,7 +88,7 @@ func (a *shardActor) inBackground(d time.Duration, f func()) {
 	new(actor.Hold).StartInBackground(a.node.sys, d, f, a.node.shardRefs[a.owner].Token())
 }
 
-// everywhere calls f with all shard actors held, soon after the current turn.
+// everywhere calls f with all shard actors and the journal held, soon after the current turn.
 func (a *shardActor) everywhere(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, func() {
 		a.commits.HoldsAll = true

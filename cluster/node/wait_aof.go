@@ -89,7 +89,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 		d.local = log != nil && n.Config().Fsync == config.FsyncAlways
 		d.append(call.Reply)
 		return
-	case c.sess.Relays() && log != nil: // a forwarding connection is shared by many clients, so don't block it
+	case c.sess.Relays() && log != nil: // many clients share a forwarding connection, so wait only for our own log
 		reply := c.later()
 		a.syncLog(func(synced bool) {
 			d.local = synced
