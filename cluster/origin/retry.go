@@ -41,8 +41,8 @@ func (b *Backlog) overtake(arrived []*Owed) {
 }
 
 // overtaken reports whether there is a newer write to the key of a retried write that the origin has just refused
-// again. The second argument is the number of the last write in the refused batch. The retried write's own number
-// doesn't show its age, because the retry renumbered it.
+// again. The argument "to" is the number of the last write in the refused batch. The retried write's own number doesn't
+// show its age, because the retry renumbered it.
 func (b *Backlog) overtaken(again *Owed, to uint64) bool {
 	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool { return !u.outdated && string(u.Name) == string(again.Name) })
 }

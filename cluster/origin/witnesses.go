@@ -12,7 +12,7 @@ import (
 // The zero value is ready to use.
 type Witnesses struct {
 	good   []Key // up to maxGood keys that have worked, most trusted last
-	failed Key   // the key that failed last
+	failed Key   // the last key whose load or store failed for a client
 	wanted Key   // the last key that a client couldn't get because the origin was down
 	tried  bool  // Next has returned wanted
 	turn   int
