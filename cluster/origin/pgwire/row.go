@@ -219,7 +219,8 @@ func (r *row) same(f *field, parameter int) string {
 const identityMark = "duva-identity:"
 
 // sql returns the statement for the row. It updates the changed columns, or inserts all given columns if there is no
-// row. A plain INSERT with ON CONFLICT would consume sequence values and fire INSERT triggers on every write.
+// row and r.inserts is true. A plain INSERT with ON CONFLICT would consume sequence values and fire INSERT triggers on
+// every write.
 //
 // The statement deliberately divides by zero if the key is not spelled the way the server prints the primary key, or if
 // the value contains a different primary key.

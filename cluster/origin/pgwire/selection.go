@@ -91,7 +91,8 @@ const spellingMark = "duva-spelling"
 const kindNumeric = 1700 // type OID
 
 // onlyCanonical wraps get so that it fails with spellingMark unless the server prints each parameter exactly as the key
-// spells it. It takes each parameter a second time, as text; see table.where.
+// spells it. A numeric is printed without trailing zeros. The query takes each parameter a second time, as text; see
+// table.where.
 func onlyCanonical(get string, params []int32) string {
 	same := []string{"true"}
 	for i, kind := range params {
