@@ -22,7 +22,7 @@ type bundle struct {
 	congested bool // whether the Data connection was congested when the Sender last checked
 }
 
-// bundleFor returns the open bundle for a node, or nil if the cluster does not support bundles.
+// bundleFor returns a node's bundle, opening one if necessary. It returns nil if the cluster does not support bundles.
 func (s *Sender) bundleFor(to raft.NodeID) *bundle {
 	for i := range s.bundles[:s.open] {
 		if s.bundles[i].to == to {
