@@ -22,8 +22,8 @@ type flushPeers struct{}
 
 func (flushPeers) toDriver() {}
 
-// postpone defers m to a stage of the open batch. It returns false if no batch is open. The previous message sent
-// through p must already have been delivered.
+// postpone defers m to a stage of the open batch. It returns false if no batch is open, or if the batch has stalled.
+// The previous message sent through p must already have been delivered.
 func (d *driver) postpone(p *postponable, stage actor.Stage, m message) bool {
 	if p.post == nil {
 		p.envelope.Message, p.post = m, func() { d.ref.Post(&p.envelope) }
