@@ -9,8 +9,8 @@ import (
 
 // A bug or a memory error can make a group's replicas diverge even though they have applied the same entries, and Raft
 // would not notice. So the leader periodically has every replica compute a digest of its state at the same index. A
-// replica that is outvoted by the majority (an "odd" one) saves its state, as described in diverged.go, and is rebuilt
-// from a snapshot.
+// replica that is outvoted by the majority (an "odd" one) is rebuilt from a snapshot. If the Host has a disk, the
+// replica first saves its state, as described in diverged.go.
 
 // Digester is a StateMachine whose replicas can be compared.
 type Digester interface {

@@ -12,7 +12,7 @@ import (
 //
 //	the log is too long      client writes wait in the driver, and are throttled until snapshots have shortened it
 //	the disk is full         client writes fail unless they delete keys; other nodes take over leadership if they can
-//	most followers are full  client writes fail likewise, and so do deletions that don't fit on those followers
+//	no quorum has room       client writes fail likewise, and so do deletions that don't fit on enough followers
 //	only a few blocks left   this reserve is mainly for elections and commands that delete all keys; see hasRoomFor
 //
 // As a result, snapshot records always fit, and a node can always recover from a full disk by deleting data.
@@ -149,7 +149,8 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 
 // tellRoom sends the allowance to the driver, if it has changed.
 func (a *logActor) tellRoom() {
-	const plenty = 1 << 30 // changes above this size can wait, because each flush also carries an allowance
+	// While more than this is left, the exact amount can wait, because each flush also carries an allowance.
+	const plenty = 1 << 30
 	old := a.allowed
 	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
 		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent || now.earned != old.earned {

@@ -11,8 +11,8 @@ import (
 const (
 	divergedDir = "outvoted"
 
-	// A dump needs free space for divergedCopies times the size of all data, plus divergedSpare, so that the log never
-	// runs short.
+	// An outvoted replica is only dumped if there is free space for divergedCopies times the size of all data, plus
+	// divergedSpare, so that the log doesn't run short. Set-aside files need less; see divergedDump.create.
 	divergedCopies = 3
 	divergedSpare  = 256 << 20
 )

@@ -14,8 +14,8 @@ const (
 
 // groupCommit lets more writes share one fsync. When a sync finishes, it releases acknowledgements and replies, which
 // soon trigger more entries. If the next sync started immediately, those entries would just miss it and have to wait
-// for two syncs. So a node with many writers delays the next flush by half the duration of the last one, up to
-// maxFlushDelay.
+// for two syncs. So with FsyncAlways, a node with many writers delays the next flush by half the duration of the last
+// one, up to maxFlushDelay.
 type groupCommit struct {
 	groups float64   // moving average of the number of groups per flush
 	began  raft.Time // when the last flush started

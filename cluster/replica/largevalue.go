@@ -11,8 +11,8 @@ import (
 
 const (
 	strainTime = 10 * time.Second // how long a call to Strain stays in effect
-	// strainGrace is added to the timeouts. Even with an election on top, it is shorter than the time that commands
-	// wait for a leader.
+	// strainGrace is added to the timeouts. Even with an election on top, it is shorter than the 5 seconds that a
+	// replicated server's commands wait for a leader. It is longer than the 1 second that they wait in cluster mode.
 	strainGrace = 1500 * time.Millisecond
 )
 

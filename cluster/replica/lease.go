@@ -20,8 +20,9 @@ type heldLease struct {
 	keys  pendingkeys.Keys
 }
 
-// FollowerLease returns the keys that this node must not currently read locally. If the node holds no follower lease,
-// it requests one and returns nil. The state must not change between this call and the read.
+// FollowerLease returns the keys that this node must not currently read locally, or nil if the node holds no follower
+// lease. Either way, it asks the driver to obtain or renew the lease. The state must not change between this call and
+// the read.
 func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	g := h.find(id)
 	if g == nil {

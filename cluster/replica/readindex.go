@@ -66,8 +66,9 @@ func (*rollFrame) toDriver() {}
 
 var unusedRollFrames boxes[rollFrame]
 
-// ReceiveRollCall accepts a frame that another Host passed to Ports.RollCall, and copies it. It drops the frame if too
-// many messages are queued. Like ReceiveHere, it must not be called from an actor.
+// ReceiveRollCall accepts a frame that another Host passed to Ports.RollCall, and copies it. It drops the frame if it
+// is from another cluster, or if too many messages are queued. Like ReceiveHere, it must not be called from an
+// actor.
 func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
 	if len(frame) >= rollHead && [4]byte(frame[1:]) == [4]byte(h.id.Repl[:]) && h.opt.Ports.RollCall != nil {
 		d := h.driver
@@ -95,7 +96,8 @@ func (g *group) enrol() bool {
 	return true
 }
 
-// callRoll sends questions for new reads, and completes the reads that have been confirmed or have failed.
+// callRoll sends questions for new reads, and completes the confirmed ones. Reads whose roll call has failed or timed
+// out go to their Raft machines.
 func (d *driver) callRoll() {
 	all, kept := d.roll.reads, 0
 	for i := range all {

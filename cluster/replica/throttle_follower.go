@@ -38,7 +38,7 @@ type followerThrottle struct {
 	followed   raft.Time // when follow was last called
 
 	period     period
-	normalRate float64 // bytes written per second in the last period without throttling
+	normalRate float64 // bytes written per second in the last period in which no write had to wait
 	tooSlow    bool    // the last period's peer would slow writes by more than maxSlowdown
 }
 
@@ -53,7 +53,7 @@ type period struct {
 // backlog describes a volatile group's memory for entries. It is zero for a group with a disk.
 type backlog struct {
 	bytes, free int
-	data        int64 // the approximate size of a stream
+	data        int64 // the size of all the node's data, used as an estimate of a stream's size
 }
 
 // follow updates the credit before writes are admitted. In a volatile group:

@@ -83,7 +83,7 @@ func (g *group) stepWaiting() (n int) {
 
 const (
 	watchPeriod = 100 * time.Millisecond // how often to check a log that is too long
-	stuckAfter  = 5                      // writes stop waiting after this many checks with no snapshot running
+	stuckAfter  = 5                      // writes stop waiting after this many checks without progress; see watch
 )
 
 // logWatch makes the log actor check a log that is too long. It is needed because no flush triggers the check while

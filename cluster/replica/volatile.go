@@ -66,8 +66,9 @@ func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory 
 	return h
 }
 
-// Restart makes a volatile Host's group start over on a later branch of its history, after it has lost its quorum.
-// Report.Standing shows when it has taken effect. Restart returns false if too many calls are queued.
+// Restart makes a volatile Host's group start over on a later branch of its history, at startup or after the group has
+// lost its quorum. Report.Standing shows when it has taken effect. Restart returns false if the Host has no such group,
+// or if too many calls are queued.
 func (h *Host) Restart(id raft.Group, r raft.Restart) bool {
 	g := h.find(id)
 	return g != nil && h.call(&called{g, raft.Input{Kind: raft.InRestart, Restart: &r}})

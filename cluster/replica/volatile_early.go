@@ -77,7 +77,8 @@ func (g *group) completeStream(stream *incoming, done func(error)) bool {
 	return true
 }
 
-// cancelEarly empties the state because a different leader is sending the log from the beginning instead of a stream.
+// cancelEarly is called before entries are applied. If an early installation is in progress, a different leader is now
+// sending the log from the beginning instead of a stream, so cancelEarly aborts the installation and empties the state.
 func (g *group) cancelEarly() {
 	if e := g.early; e != nil && !e.cancelled {
 		e.cancelled = true
