@@ -392,14 +392,14 @@ func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 	return cmd.Flags&cache.PubSub != 0 && cmd != s.shared.spublish && s.shared.Spreads(to)
 }
 
-// Spreads reports whether a shard channel can have subscribers on any node, which is the case when clients treat each
-// node as the entire cluster.
+// Spreads reports whether a shard channel can have subscribers on any node. From level.Parts on, that is the case when
+// clients treat each node as the entire cluster.
 func (sh *Shared) Spreads(to *Routes) bool {
 	return to != nil && to.Level >= level.Parts && (sh.forwards.Load() || sh.mode != sharded && !to.HasSplit())
 }
 
-// together reports whether one command may use both slot a and slot b. It may if they are equal, or if the command is a
-// part and both slots are in the same shard.
+// together reports whether one command may use both slot a and slot b. It may if they are equal. Outside MULTI, a
+// cache.PerKey command that is forwarded or is part of a divided command may also use any slots of a single shard.
 func (s *Session) together(layout *cache.Layout, cmd *cache.Command, a, b int) bool {
 	return a == b || (s.relay || s.division != nil) && s.multi == nil && cmd.Has(cache.PerKey) &&
 		layout.Shard(a) == layout.Shard(b)
