@@ -54,9 +54,9 @@ func (n *Node) appendLogMark(header []byte) []byte {
 	return rdb.AppendAux(header, datadir.LogField, datadir.LogMark(id))
 }
 
-// BackupConfirmed is like BackupShardAs, but guarantees that the backup contains every acknowledged write. If this node
-// cannot be sure of that, for example because it is a deposed leader, it passes a single part with an error to the
-// callback.
+// BackupConfirmed is like BackupShardAs, but first confirms that this node has every acknowledged write. If it cannot,
+// for example because it is a deposed leader, it passes a single part with an error to the callback. Like a client's
+// read, it may skip the confirmation with --reads local. It always skips it for OnlyVersion.
 func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPart, next func())) bool {
 	if !n.Clustered() || wanted == OnlyVersion {
 		return n.BackupShardAs(shard, wanted, to)
@@ -105,8 +105,8 @@ func (n *Node) BackupScope() (cluster string, bytes int64) {
 	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
 }
 
-// backupStatus holds the state of scheduled backups and of a restore. Both run outside the node and report here, so
-// that INFO, metrics and findings can show them. It is safe for concurrent use.
+// backupStatus holds the state of scheduled backups, a restore and an import. They run outside the node and report
+// here, so that INFO, metrics and findings can show them. It is safe for concurrent use.
 type backupStatus struct {
 	node      *Node
 	scheduled atomic.Pointer[findings.Backups] // see Node.ReportBackups

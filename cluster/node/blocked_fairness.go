@@ -85,7 +85,8 @@ func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 }
 
 // yield reports whether w must leave a key's elements to older clients on other nodes. The argument before is the
-// number of older clients on this node.
+// number of older clients on this node. After yielding to the same client for clienthints.YieldTimeout, w gives up on
+// that client's node (see clienthints.Board.Distrust).
 func (s *poppers) yield(w *waiter, key, before int) bool {
 	ahead, oldest := w.remoteAhead(key)
 	if ahead == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-ahead)/(before+1) >= w.call.Pops() {
@@ -153,7 +154,7 @@ type blockedHints struct {
 	due     time.Duration // when the scheduled flush is due, or 0 if there is none
 }
 
-const mostHints = 64 // frames queued for the shard actor beyond this are dropped
+const mostHints = 64 // maximum number of frames in the shard actor's mailbox; further ones are dropped
 
 func newBlockedHints(log *logState, links clienthints.Links) *blockedHints {
 	return &blockedHints{log: log, board: clienthints.NewBoard(links, log.on.Random())}

@@ -18,9 +18,9 @@ import (
 // batch before it handles another message.
 //
 // The client posts its requests as usual. The first actor to receive one either books all of them or refuses. That
-// decision depends on state that only changes while a Hold has all shard actors, and a Hold runs the booked batches
-// first, so the decision is still valid when they run. If the round is refused, the rest of it runs as a single batch
-// that holds all of its actors.
+// decision (see canBook) depends on a memory estimate, and on state that only changes while a Hold has all shard
+// actors. A Hold runs the booked batches first, so that state is the same when they run. If the round is refused, the
+// rest of it runs as a single batch that holds all of its actors.
 type atomicRound struct {
 	work    *work
 	decided sync.Once
@@ -151,7 +151,7 @@ type Input interface {
 }
 
 // ReadOn is called after Filled if more input may be available. In a cluster, Start then reads it to build a long
-// round.
+// round. ReadOn does nothing if LimitRead shortened the last read.
 func (c *Client) ReadOn(in Input) {
 	if !c.admission.shortRead {
 		c.source, c.readable = in, maxLongInput

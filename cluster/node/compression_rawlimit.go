@@ -6,7 +6,7 @@ import (
 )
 
 // Below level.CompressedSnapshots, snapshots are uncompressed, so the raw size of the data must fit on disk. This file
-// only matters for clusters below that level.
+// derives a limit on the raw size, which only applies to clusters below that level.
 
 // compressesSnapshots reports whether the feature level allows compressed snapshots. It also considers the level at
 // startup, because the routes show an older level until the meta group has replayed its log, and that must not cause
@@ -31,7 +31,8 @@ func (n *Node) followDisk(d *findings.Disk) {
 	d.Needed = m.diskNeeded(maxMemory)
 }
 
-// The manual recommends a disk of diskFactor times the data size, plus diskBase, for a node with a write-ahead log.
+// The manual recommends a disk of diskFactor times maxmemory, plus diskBase, for a node with a write-ahead log. Here we
+// apply that rule to the raw size of the data.
 const (
 	diskFactor = 3
 	diskBase   = 128 << 20
@@ -65,7 +66,7 @@ func (c *compression) limitRoom(used, room int64) int64 {
 }
 
 // diskNeeded estimates the disk space that the log will need once maxmemory is filled with values like the current
-// ones. It returns 0 if it is too early to tell.
+// ones. It returns 0 if maxmemory is not set, or if compression has saved little memory so far.
 func (m *memory) diskNeeded(maxMemory int64) int64 {
 	used := m.ofOwners()
 	if m.compression.saved.Load() <= max(used/8, maxMemory/32) || maxMemory == 0 {

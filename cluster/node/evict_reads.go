@@ -20,7 +20,7 @@ import (
 //	readLister --+--> readRelay ---------------------------> readRelay --+--> readLister
 
 const (
-	mostHeardLists  = 64                   // lists of reads queued for an actor beyond this are dropped
+	mostHeardLists  = 64                   // maximum number of peers' lists queued for an actor; more are dropped
 	gatherTime      = 5 * time.Millisecond // how long a period's first list waits for the other actors' lists
 	typicalReplicas = 3                    // a node usually leads 1/3 of its replicas, and only those get reads
 )

@@ -21,8 +21,8 @@ import (
 // origins.
 //
 // The reply to CONFIG SET guarantees that this node's feed contains every write that was or will be acknowledged. The
-// fence must therefore survive a restart. A replicated cluster stores it with its shared settings, and any other node
-// stores it in a file.
+// fence must therefore survive a restart. A cluster that was created as replicated stores it with its shared settings,
+// even if it has since become sharded. Any other node stores it in a file.
 
 var errFenceAlone = errors.New("CONFIG SET failed (possibly related to argument 'min-replicas-to-write') - " +
 	"this value stops or allows all writes, so set it with a command of its own")
