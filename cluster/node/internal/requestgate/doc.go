@@ -14,9 +14,10 @@
 // # Design
 //
 // A request in flight may depend on one that is waiting, for example if a single client thread writes to both
-// connections. To avoid deadlock, no request holds its memory reservation forever. An upload's reservation lapses after
-// 100 ms, and all reservations lapse if no request has finished for a second. A lapsed request continues, but no longer
-// counts toward the share. While lapsed requests are still running, the one-second timeout grows.
+// connections. To avoid deadlock, no request holds its memory reservation forever. A reservation lapses after 100 ms of
+// uploading, or of running a request that may wait for another server. All reservations lapse if no request has
+// finished for a second. A lapsed request continues, but no longer counts toward the share. The one-second timeout
+// doubles, up to 16 seconds, for each share's worth of requests that it has lapsed and that are still running.
 //
 // The gate counts ticks instead of reading a clock, so nothing lapses while the whole process is paused.
 package requestgate

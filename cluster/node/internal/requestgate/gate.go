@@ -12,8 +12,8 @@ const (
 	// TickTime is the interval between calls to Gate.Tick.
 	TickTime = 25 * time.Millisecond
 
-	// A request that takes too long "lapses": it continues, but no longer counts toward Gate.Share. An upload lapses
-	// after slowTicks ticks.
+	// A request that takes too long "lapses": it continues, but no longer counts toward Gate.Share. An upload, or a
+	// running request that may wait for another server, lapses after slowTicks ticks.
 	slowTicks  = 4
 	stallTicks = 40 // all requests lapse if none has finished for this many ticks
 
@@ -32,7 +32,7 @@ const (
 	idle state = iota
 	waiting
 	lapsed
-	overdue  // lapsed while running
+	overdue  // lapsed through the stallTicks timeout while running
 	admitted // this and the following states count toward the share
 	uploading
 	running
