@@ -33,8 +33,8 @@ func (a *memberActor) usable(f groups.Facts, shard int) bool {
 // the transfer starts anyway, and the clients of those writes may get UNKNOWN.
 const storesTime = 5 * time.Second
 
-// transfer hands the leadership of g to the replica "to", or to the voter with the longest log if "to" is 0. id must come
-// from memberActor.await. If transfer returns false, no outcome will be delivered for id.
+// transfer hands the leadership of g to the replica "to", or to the voter with the longest log if "to" is 0. id must
+// come from memberActor.await. If transfer returns false, no outcome will be delivered for id.
 func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool {
 	host, order := a.m.logs.host.Load(), raft.Transfer{ID: id, To: to}
 	if g == groups.Meta || !a.m.Node.WritesThrough() && a.m.Node.Handover() == nil {
