@@ -18,9 +18,9 @@ import (
 // batch before it handles another message.
 //
 // The client posts its requests as usual. The first actor to receive one either books all of them or refuses. That
-// decision (see canBook) depends on a memory estimate, and on state that only changes while a Hold has all shard
-// actors. A Hold runs the booked batches first, so that state is the same when they run. If the round is refused, the
-// rest of it runs as a single batch that holds all of its actors.
+// decision (see canBook) depends on a memory estimate, and on state such as pauses and blocked clients. This state
+// only changes during a Hold of all shard actors, and a Hold runs the booked batches first, so they see the same state
+// as the decision. If the round is refused, its unfinished commands run as a single batch that holds all of its actors.
 type atomicRound struct {
 	work    *work
 	decided sync.Once

@@ -10,9 +10,10 @@ import (
 	"duva/cluster/internal/crossnode/quota"
 )
 
-// On a node with a log, evictions are commands in that log. Before the leader closes an entry, it compares the pending
+// On a node with a log, evictions are commands in that log. Before a node builds an entry, it compares the pending
 // writes with the room (the memory that the log may still use), and prepends enough evictions to cover the
-// difference. Writes that do not fit have to wait (see commit.Pipeline.Allow).
+// difference. Writes that do not fit have to wait (see commit.Pipeline.Allow). In a cluster, that node is the shard's
+// leader or, with commit.Ports.Submits, any node.
 //
 // On a standalone node, the room depends on its own memory usage. In a cluster, a shard's room depends on the quotas of
 // all nodes that hold it (see package quota).
@@ -26,7 +27,7 @@ type logMemory struct {
 
 	// The remaining fields are only used in a cluster.
 	grants    []quota.Grant
-	cold      cache.Coldness // how suitable the shard's keys are for eviction, as measured by the leader
+	cold      cache.Coldness // how suitable the shard's keys are for eviction; followers copy the leader's figure
 	policyDue time.Duration  // see awaitsPolicy; 0 while the nodes agree
 	published shardFigures
 }
@@ -35,11 +36,12 @@ type logMemory struct {
 // nothing during that time, which can last for seconds after the limit was lowered.
 type excess struct {
 	limit int64 // the limit that is exceeded (quota.Room.Limit), or 0 if there is no excess
-	start int64 // free minus grown (both arguments of share) when the excess began
+	start int64 // baseline for share: the node's free memory minus the log's total growth, when the excess began
 }
 
-// share returns how many bytes one log's writes may use now. In total, they get half of the memory that the node frees,
-// so its usage keeps falling. free is negative, and grown is the result of quota.Ledger.Grown.
+// share returns how many bytes one log's writes may use now. The log may grow by as much as the node's free memory has
+// risen since the excess began, so the node's usage keeps falling. A single log thus gets half of the memory that the
+// node frees. free is negative, and grown is the result of quota.Ledger.Grown.
 func (e *excess) share(limit, free, grown int64) int64 {
 	if e.limit != limit {
 		*e = excess{limit: limit, start: free - grown}
@@ -131,13 +133,14 @@ func (l *shardLog) Prepare() {
 	})
 }
 
-// policyTimeout is how long we wait for the nodes to agree on the eviction policy. After that, the leader's policy
-// applies.
+// policyTimeout is how long a replicated cluster's nodes wait to agree on the eviction policy. After that, each node
+// applies its own policy to the entries that it builds.
 const policyTimeout = 3 * time.Second
 
-// awaitsPolicy reports whether this node's policy evicts while another node's does not, and the mismatch is less than
-// policyTimeout old. The leader of a replicated cluster evicts nothing during that time. Otherwise, if one CONFIG SET
-// lowered maxmemory and selected noeviction, the new limit could reach the leader before the policy, and evict keys.
+// awaitsPolicy reports whether this node's policy evicts while another node with a maxmemory has noeviction, and the
+// mismatch is less than policyTimeout old. In a replicated cluster, this node evicts nothing during that time.
+// Otherwise, if one CONFIG SET lowered maxmemory and selected noeviction, the new limit could arrive before the policy,
+// and cause evictions.
 func (a *shardActor) awaitsPolicy(s *logState) bool {
 	keeps := func(g quota.Grant) bool { return g.Report.NoEviction }
 	if !a.limits.evicts || !slices.ContainsFunc(s.grants, keeps) {
@@ -208,7 +211,8 @@ func (a *shardActor) readReports() {
 				continue
 			}
 			led = led || row.Leads && !own
-			// Process each report only once, because the ledger may later forget the growth at the report's index.
+			// Process each report only once. Its grant is based on the shard's growth at the report's log index, and
+			// the ledger remembers that only for recent entries.
 			if has(before, h.Report) {
 				continue
 			}
@@ -238,7 +242,7 @@ func (a *shardActor) logs(yield func(*logState) bool) {
 	}
 }
 
-// measure samples the coldness of a shard that this node leads, that is, how suitable its keys are for eviction.
+// measure samples a shard's coldness, that is, how suitable its keys are for eviction.
 func (a *shardActor) measure(s *logState) {
 	if s.cold = 0; a.limits.evicts {
 		s.cold = a.space.Coldness(s.Number, a.node.now(), a.node.sys.Uint64())
@@ -257,8 +261,8 @@ func (s *logState) publishFigures() {
 	s.published.wants.Store(s.Wants())
 }
 
-// relieveShards handles an eviction request (relief) on a cluster member. It makes each shard that this node leads act
-// on the latest reports.
+// relieveShards handles an eviction request (relief) on a cluster member. It makes the actor's shards act on the
+// latest reports.
 func (a *shardActor) relieveShards() {
 	a.readReports()
 	if a.limits.bytes != 0 && (a.ownReport == nil || a.ownReport.Limit != a.limits.bytes) {

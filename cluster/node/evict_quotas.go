@@ -12,8 +12,8 @@ import (
 )
 
 // quotaActor keeps a cluster member within its maxmemory. A follower has to apply whatever its leader commits and
-// cannot evict keys on its own, so it could grow without bound. This actor therefore divides the node's free memory
-// among its shards, and reports the resulting quotas to the other members (see package quota).
+// cannot evict keys outside the log, so it could grow without bound. This actor therefore divides the node's free
+// memory among its shards, and reports the resulting quotas to the other members (see package quota).
 //
 // It never holds a shard actor, so one busy shard cannot delay the others. Instead, the shard actors publish their
 // figures in shardFigures, and read the reports from heard. The actor is idle while no member has a maxmemory.

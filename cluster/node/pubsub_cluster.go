@@ -318,7 +318,8 @@ func (b *broadcaster) PushLogged(m broadcast.Message) {
 		}
 	}
 	b.Push(m)
-	// The leader may have died before it sent the message, so followers relay it too, unless they are far behind.
+	// The node that built the entry may have died before it sent the message. So the leader relays it, and so do
+	// followers that are not far behind.
 	route := b.route(m.Place.Shard)
 	current := route.Held && b.Now()-m.Place.Time < broadcast.WaitTimeout.Milliseconds()
 	if route.Led || current {
