@@ -42,7 +42,7 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	for i, n := range needs {
 		// A node's only shard always counts as cold, even if the node doesn't know its coldness yet.
 		if (cold(n) || len(needs) == 1) && quotas[i] < n.Wants {
-			// This shard's leader evicts its own keys to cover the shortfall, so other shards need not shrink for it.
+			// This shard evicts its own keys to cover the shortfall, so other shards need not shrink for it.
 			quotas[i] = max(0, left-reserve)
 			left, spare = left-quotas[i], spare+n.Wants-quotas[i]
 		}

@@ -12,11 +12,14 @@
 // shards' keys evicts nothing. Instead, its leader reports how much it wants, and the next division takes that amount
 // from the coldest shards as a negative quota.
 //
+// The exception is a replicated cluster without origins. There, followers build log entries too, so each node obeys the
+// quotas and evicts for its own clients' writes. Any excess beyond that is left to the leader.
+//
 // The main types are:
 //
 //	Report  a node's quotas for the shards it holds, and the needs of those it leads; sent ten times a second
 //	Ledger  how much one replica has grown with each of its recent entries
-//	Grant   one node's quota for one shard, expressed in terms of the leader's Ledger
+//	Grant   one node's quota for one shard, expressed in terms of the local replica's Ledger
 //
 // [Divide] computes the quotas in a report.
 //

@@ -10,10 +10,10 @@ import (
 // entry is used instead, so that node may exceed its limit by the growth in between until it catches up.
 const ledgerEntries = 128
 
-// Ledger records how much a replica has grown with each of its recent entries. It lets a leader apply a quota that a
-// follower computed several entries ago: the writes since then have used part of the quota, and ignoring them would
-// push the follower over its maxmemory. Only differences between a Ledger's values are meaningful. The zero value is
-// ready to use.
+// Ledger records how much a replica has grown with each of its recent entries. It lets the node that builds an entry
+// apply a quota that another node computed several entries ago: the writes since then have used part of the quota, and
+// ignoring them would push that other node over its maxmemory. Only differences between a Ledger's values are
+// meaningful. The zero value is ready to use.
 type Ledger struct {
 	marks [ledgerEntries]mark // a ring buffer
 	added int
@@ -109,8 +109,8 @@ var Unlimited = Room{Credit: boundless, Floor: Never, Reach: boundless, Limit: b
 // boundless is larger than any real memory size, but small enough not to overflow.
 const boundless = 1 << 60
 
-// Within returns r further restricted by g, given the result of Ledger.Grown. The evicts argument says whether the
-// leader's policy allows eviction, and the own argument whether this shard has keys that can be evicted.
+// Within returns r further restricted by g, given the result of Ledger.Grown. The evicts argument says whether this
+// node's policy allows eviction, and the own argument whether this shard has keys that can be evicted.
 func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	if credit := g.Ceiling - grown; credit < r.Credit {
 		r.Credit, r.Floor = credit, g.Report.Floor
