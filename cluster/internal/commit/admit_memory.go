@@ -131,7 +131,7 @@ func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) 
 	// Count at most room.Slack for the entries in flight. They may just be overwriting values, and a node that has
 	// applied them before us has already included them in its memory report.
 	short -= max(0, pending.net()-room.Slack)
-	if !p.leads { // every node sees the same excess, so followers leave it to the leader
+	if !p.leads { // every node sees the same excess, so a follower only evicts for its own writes
 		return min(short, need+room.Slack)
 	}
 	return short
@@ -166,8 +166,8 @@ func (p *Pipeline) updateStarvation() bool {
 // waitTimedOut reports whether writes have waited for memory so long that they, and later writes, must be rejected.
 func (p *Pipeline) waitTimedOut() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > maxStuck }
 
-// endWait resets the timeout if the waiting writes have left the queue before it expired, as they do when the leader
-// changes. Otherwise the idle time would count against the next write.
+// endWait resets the timeout if the waiting writes have left the queue before it expired, as they do when this node can
+// no longer propose. Otherwise the idle time would count against the next write.
 func (p *Pipeline) endWait() {
 	if p.writes.first == nil && !p.waitTimedOut() {
 		p.stuck = 0
