@@ -138,7 +138,7 @@ func (r *Reader) takeTick(cmd *cache.Command) int64 {
 // write fills in c for the write that has just been read.
 func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	if row := cmd.AtLevel(r.header.effective()); row != nil {
-		cmd = row // so that keys are extracted as they were on the leader
+		cmd = row // so that keys are extracted as they were on the node that built the entry
 	}
 	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
 	r.header.applyTo(c)
