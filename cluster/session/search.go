@@ -66,7 +66,7 @@ func cutPermissions(args [][]byte) (string, [][]byte) {
 func (r *Round) Searches() bool { return r.exec.searches }
 
 // Two kinds of commands change both keys and search index definitions. The session divides them, so that the keys are
-// deleted in the usual way: through the log, on each shard's leader, and with keyspace events and invalidations.
+// deleted in the usual way: through each shard's log, and with keyspace events and invalidations.
 //
 //	FT.DROPINDEX name DD  -> FT._PART KEYS name, UNLINK ..., again until no key is left; FT.DROPINDEX name
 //	FLUSHALL, FLUSHDB     -> FT._PART FLUSH, which drops all indexes as Redis does; then the command or its parts
