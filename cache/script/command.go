@@ -351,8 +351,8 @@ func (e *Engine) admitWrite(c *cache.Call) (errText string) {
 	return ""
 }
 
-// full reports whether there is no memory for a call. For a logged script, the leader has already decided this, so that
-// all replicas agree.
+// full reports whether there is no memory for a call. For a logged script, the node that built the entry has already
+// decided this, so that all replicas agree.
 func (e *Engine) full(c *cache.Call) bool {
 	if e.logged {
 		return e.call.Full
