@@ -389,7 +389,8 @@ func (st *store) noteRevived() {
 	}
 }
 
-// sendDeadline sends an expiration time that was set because of an origin, possibly outside a call.
+// sendDeadline sends an expiration time that was set because of an origin, or DEL if the item is now a stale copy. It
+// may be called outside a call.
 func (it item) sendDeadline() {
 	t := it.d.st.tap
 	if t == nil {

@@ -127,13 +127,14 @@ func (e *fieldEditor) lacksDeadlines() bool {
 }
 
 // claimConversion claims the memory needed to convert the hash, and reports whether the claim fits. It only samples the
-// fields, because a hash may lose and regain its only deadline over and over.
+// fields in order to stay cheap, because it runs again each time that a hash regains its only deadline.
 func (e *fieldEditor) claimConversion() bool {
 	it, found := e.s.find(e.c, &e.c.Keys[0])
 	if !found {
 		return true
 	}
-	// Read all fields of a small hash, because their order depends on its kind, which may differ between replicas.
+	// samples is large enough for estimate to read all of a small hash. A partial sample would depend on the order of
+	// the fields, and so on the hash's kind, which may differ between replicas.
 	const samples = 512
 	x, _ := it.estimate(samples)
 	return e.c.needs(x.bytes+x.elements*elementBytes[KindHash], x.elements*deadlineBytes)

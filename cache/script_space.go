@@ -60,7 +60,8 @@ func (s *Space) Remember(client int64, k Key) {
 	}
 }
 
-// Leads reports whether this node leads a key's shard. The Space must contain that shard.
+// Leads reports whether this node leads a key's shard. A replicated cluster's followers count as leaders if they build
+// their own log entries. The Space must contain that shard.
 func (s *Space) Leads(k *Key) bool { return !s.first(k).home(0, k).whole.follows }
 
 // Portrait describes a value based only on its content, so it is the same on all replicas.
