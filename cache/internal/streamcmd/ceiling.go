@@ -31,7 +31,8 @@ func (c *Call) needPending(o *openedStream, n int64) bool {
 const (
 	deliveredBytes = 64 // per pending entry, in its group's and its consumer's lists
 	workingBytes   = 96 // per entry, for its id and its reply
-	// resizedBytes replaces workingBytes when the old copies of growing blocks stay allocated until the command ends.
+	// resizedBytes replaces workingBytes, per entry, with CLAIM or without Rations. It also covers the old copies of
+	// blocks: a block of pending entries is copied as it grows, and the copies may stay until the command ends.
 	resizedBytes = 640
 )
 
@@ -81,9 +82,10 @@ func (o *reading) workingBytes() int {
 	return workingBytes
 }
 
-// deliverNew makes new entries pending. Unless the consumer is the newest one, the entries are inserted one at a time,
-// and the blocks that hold them grow repeatedly. The old copies of those blocks would take ten times as much memory as
-// the entries, so deliverNew works in chunks and frees the copies in between.
+// deliverNew makes new entries pending. A group's per-consumer lists are stored in order of consumer number, so only
+// the newest consumer's entries can be appended in bulk. Others are inserted one at a time, and the blocks that hold
+// them grow repeatedly. The old copies of those blocks would take ten times as much memory as the entries, so
+// deliverNew works in chunks and frees the copies in between.
 func (c *Call) deliverNew(g *openedGroup, consumer stream.Consumer, ids []stream.ID) {
 	const part = 4096
 	for ; len(ids) > part; ids = ids[part:] {
