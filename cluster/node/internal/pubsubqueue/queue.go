@@ -13,8 +13,8 @@ const (
 	// pieceBytes is the maximum size of a buffer into which small messages are packed.
 	pieceBytes = 64 << 10
 
-	// keptPieces is the number of pieces up to which Keep avoids copying. Later messages are copied, because they take
-	// less memory when packed together.
+	// keptPieces is the number of unshared pieces (Queue.own) up to which Keep avoids copying. Later messages are
+	// copied, because they take less memory when packed together.
 	keptPieces = 16
 )
 
