@@ -74,8 +74,8 @@ func (r *row) mainReason() string {
 	return reasons[slices.Index(r.byReason[:], slices.Max(r.byReason[:]))]
 }
 
-// reason explains why a pick did not shrink, following the rules in .docs/compression.md. It does not affect any
-// numbers.
+// reason explains why a pick did not shrink, following the rules in .docs/reference/compression.md. A list needs three
+// 1 KiB blocks, because its first and last are never compressed. The result does not affect any numbers.
 func (p *pick) reason() reason {
 	const shortestValue, shortestList, maxFields = 32, 3 << 10, 512
 	c := p.Value.items.Cursor()
