@@ -21,8 +21,8 @@ type heldLease struct {
 }
 
 // FollowerLease returns the keys that this node must not currently read locally, or nil if the node holds no follower
-// lease. Either way, it asks the driver to obtain or renew the lease. The state must not change between this call and
-// the read.
+// lease. Either way, it asks the driver to obtain or renew the lease. The caller must not apply any entries to the
+// keyspace between this call and the read.
 func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	g := h.find(id)
 	if g == nil {
