@@ -31,7 +31,7 @@ type series struct {
 type subscriber struct {
 	at    *server
 	began time.Duration
-	due   map[int]int // per series, all higher numbers must arrive; nil until SUBSCRIBE is confirmed
+	due   map[int]int // per series, the last number received or allowed to be missed; nil until SUBSCRIBE is confirmed
 	last  map[int]int // per series, the last message received
 	ended bool
 }
