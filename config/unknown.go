@@ -179,8 +179,9 @@ func (l *loader) unknownFlag(a assignment) {
 	}
 }
 
-// refuseOtherWords rejects a variable such as DUVA_PASSWORD if the server does not have the password or secret that it
-// probably means. If the server has one, the variable may belong to a script that passes its value on.
+// refuseOtherWords rejects a variable such as DUVA_PASSWORD, which is probably meant as DUVA_REQUIREPASS, if the server
+// has no password. It does the same for the cluster secret. If the server has one, the variable is tolerated, because
+// a wrapper script may have copied its value to the real setting.
 func (l *loader) refuseOtherWords() {
 	for _, a := range l.skipped {
 		name, inFile := strings.CutSuffix(a.name, "-file")
