@@ -41,7 +41,8 @@ func tarOf(files []file, at time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	add := func(kind byte, f file) error {
-		h := tar.Header{Typeflag: kind, Name: f.path, Mode: int64(f.mode.Perm()), Size: int64(len(f.data)), ModTime: at, Uname: "root", Gname: "root"}
+		h := tar.Header{Typeflag: kind, Name: f.path, Mode: int64(f.mode.Perm()), Size: int64(len(f.data)),
+			ModTime: at, Uname: "root", Gname: "root"}
 		if f.mode.IsDir() {
 			h.Typeflag, h.Name = tar.TypeDir, f.path+"/"
 			h.Uid, h.Gid, h.Uname, h.Gname = nobody, nobody, "", ""

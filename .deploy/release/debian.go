@@ -70,8 +70,13 @@ func (r *release) debian(program []byte, arch string) ([]byte, error) {
 		return nil, err
 	}
 	deb := []byte("!<arch>\n")
-	for _, f := range []file{{"debian-binary", 0o644, []byte("2.0\n")}, {"control.tar.gz", 0o644, described}, {"data.tar.gz", 0o644, data}} {
-		deb = fmt.Appendf(deb, "%-16s%-12d%-6d%-6d%-8o%-10d`\n%s", f.path, r.time.Unix(), 0, 0, uint32(f.mode), len(f.data), f.data)
+	for _, f := range []file{
+		{"debian-binary", 0o644, []byte("2.0\n")},
+		{"control.tar.gz", 0o644, described},
+		{"data.tar.gz", 0o644, data},
+	} {
+		deb = fmt.Appendf(deb, "%-16s%-12d%-6d%-6d%-8o%-10d`\n%s",
+			f.path, r.time.Unix(), 0, 0, uint32(f.mode), len(f.data), f.data)
 		if len(deb)%2 == 1 { // the members of an ar archive begin at even offsets
 			deb = append(deb, '\n')
 		}

@@ -167,7 +167,9 @@ func checkUnique(version string) error {
 	}
 	here, err := output("git", "tag", "--list", tag, "--points-at", "HEAD")
 	if err == nil && here != anywhere {
-		return fmt.Errorf("the tag %s says that another commit was released as %s: raise Version in cluster/node, or use -draft", tag, version)
+		return fmt.Errorf(
+			"the tag %s says that another commit was released as %s: raise Version in cluster/node, or use -draft",
+			tag, version)
 	}
 	return err
 }
