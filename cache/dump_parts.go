@@ -31,7 +31,8 @@ const (
 
 // RestoreParts is the last command in the sequence that InParts returns. It does not exist in Redis.
 var RestoreParts = Command{
-	Name: "restore-parts", Syntax: "key parts:key count:integer", Level: 4, Flags: Write | Admin | NoScript, Categories: CategoryKeyspace | CategoryDangerous,
+	Name: "restore-parts", Syntax: "key parts:key count:integer", Level: 4,
+	Flags: Write | Admin | NoScript, Categories: CategoryKeyspace | CategoryDangerous,
 	KeyAccess: "RW update|RW access delete", Run: runRestoreParts,
 	Group: "generic", Since: "7.4.0", Complexity: "O(N) where N is the length of the value",
 	Summary: "Writes a value that is too long for one command, from the parts that an import or a restore has put into a hash",
@@ -61,7 +62,9 @@ func (l *Layout) InParts(args [][]byte) (commands [][][]byte) {
 	}
 	name := []byte(l.TagFor(l.Slot(args[1])) + "duva:parts:" + hex.EncodeToString(digest.Sum(nil)[:16]))
 	for i, part := range parts {
-		commands = append(commands, [][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part}, [][]byte{[]byte("PEXPIRE"), name, []byte(partsTTL)})
+		commands = append(commands,
+			[][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part},
+			[][]byte{[]byte("PEXPIRE"), name, []byte(partsTTL)})
 	}
 	return append(commands, [][]byte{[]byte("RESTORE-PARTS"), args[1], name, []byte(strconv.Itoa(len(parts)))})
 }

@@ -48,7 +48,8 @@ const AllShards = -1
 // Coldest is like Victims, for a caller that compares shards. It visits items in shard (or AllShards) whose coldness is
 // at least floor, until their sizes add up to bytes. It returns the total size visited, which may be less because one
 // call visits at most 16 items. The Space must have a single owner.
-func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, bytes int64, visit func(Victim)) (visited int64) {
+func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, bytes int64,
+	visit func(Victim)) (visited int64) {
 	st, only, items := s.population(shard)
 	if items == 0 {
 		return 0
@@ -63,7 +64,8 @@ func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, byte
 			break
 		}
 		it := st.owner(c.pn).item(c.pn, c.i)
-		v := Victim{DB: it.d.db, Key: it.key(), Deadline: it.deadline(), Bytes: int64(it.memory() + it.indexShare()), ID: uint64(it.d.shard.number)<<32 | uint64(it.s.ref)}
+		v := Victim{DB: it.d.db, Key: it.key(), Deadline: it.deadline(), Bytes: int64(it.memory() + it.indexShare()),
+			ID: uint64(it.d.shard.number)<<32 | uint64(it.s.ref)}
 		visited += v.Bytes
 		visit(v)
 	}

@@ -221,5 +221,6 @@ func (c *Call) produces() bool {
 // lowersCounter reports whether a call decreases a counter, as releasing a reentrant lock does.
 func (c *Call) lowersCounter() bool {
 	amount, _ := ParseInt(c.Args[len(c.Args)-1])
-	return c.Cmd.hasPrivate(increments) && amount < 0 || c.Cmd.hasPrivate(decrements) && (amount > 0 || len(c.Args) == 2)
+	return c.Cmd.hasPrivate(increments) && amount < 0 ||
+		c.Cmd.hasPrivate(decrements) && (amount > 0 || len(c.Args) == 2)
 }

@@ -253,7 +253,8 @@ type fieldOptions struct {
 func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 	width, other, errTwice := 1, "persist", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified"
 	if sets {
-		width, other, errTwice = 2, "keepttl", "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
+		width, other, errTwice = 2, "keepttl",
+			"ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
 	}
 	fail := func(errReply string) bool {
 		c.Reply.Error(errReply)
@@ -310,7 +311,8 @@ func runHGetEX(s *Space, c *Call) {
 
 func (e *fieldEditor) getAndExpire(c *Call) {
 	var o fieldOptions
-	if !o.parse(c, false) || o.deadline > c.Now && e.lacksDeadlines() && e.anyField(o.fields, 1) && !e.allowDeadlines() {
+	if !o.parse(c, false) ||
+		o.deadline > c.Now && e.lacksDeadlines() && e.anyField(o.fields, 1) && !e.allowDeadlines() {
 		return
 	}
 	c.Reply.Array(len(o.fields))
@@ -344,7 +346,8 @@ func runHSetEX(s *Space, c *Call) {
 }
 
 func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
-	if o.nx && e.exists() || o.xx && !e.exists() || o.fnx && e.anyField(o.fields, 2) || o.fxx && !e.allFields(o.fields, 2) {
+	if o.nx && e.exists() || o.xx && !e.exists() ||
+		o.fnx && e.anyField(o.fields, 2) || o.fxx && !e.allFields(o.fields, 2) {
 		c.Reply.Int(0)
 		return
 	}
@@ -377,49 +380,62 @@ var fieldCommands = []Command{
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpire,
 		Traits: TakesSeconds, private: retimesFields | claims,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in seconds"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Sets the time to live of fields in seconds"},
 	{Name: "hexpireat", Syntax: "key unix-time-seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpireAt,
 		Traits: TakesSeconds | TakesUnixTime, private: retimesFields | claims,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in seconds"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Sets the time at which fields expire, as a Unix time in seconds"},
 	{Name: "hexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHExpireTime,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time at which fields expire, as a Unix time in seconds"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Returns the time at which fields expire, as a Unix time in seconds"},
 	{Name: "hgetdel", Syntax: "key FIELDS <numfields:integer field [field ...]>", form: replicacmd.FieldExpiry,
 		cost: argumentsCost, Flags: Write | Fast, Element: 4, KeyAccess: "RW access delete", Level: 4, Run: runHGetDel,
-		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields and deletes them"},
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field",
+		Summary: "Returns the values of fields and deletes them"},
 	{Name: "hgetex", Syntax: "key [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|PERSIST] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 6, KeyAccess: "RW access update", Level: 4, Run: runHGetEX,
 		Traits: TakesLifetime, private: retimesFields | claims,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
-		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields, and optionally changes their time to live",
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field",
+		Summary:  "Returns the values of fields, and optionally changes their time to live",
 		KeyNotes: "RW and UPDATE because it changes the TTL"},
 	{Name: "hpersist", Syntax: "key FIELDS <numfields:integer field [field ...]>", private: retimesFields,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
 		Flags: Write | Fast, Element: 4, KeyAccess: "RW update", Level: 4, Run: runHPersist,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Removes the time to live of fields"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Removes the time to live of fields"},
 	{Name: "hpexpire", Syntax: "key milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpire,
 		Traits: TakesMillis, private: retimesFields | claims,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in milliseconds"},
-	{Name: "hpexpireat", Syntax: "key unix-time-milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
-		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpireAt,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Sets the time to live of fields in milliseconds"},
+	{Name: "hpexpireat",
+		Syntax: "key unix-time-milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
+		Flags:  Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpireAt,
 		Traits: TakesMillis | TakesUnixTime, private: retimesFields | claims,
 		form: replicacmd.FieldExpiry, cost: argumentsCost,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in milliseconds"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Sets the time at which fields expire, as a Unix time in milliseconds"},
 	{Name: "hpexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHPExpireTime,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time at which fields expire, as a Unix time in milliseconds"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Returns the time at which fields expire, as a Unix time in milliseconds"},
 	{Name: "hpttl", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHPTTL,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time to live of fields in milliseconds", Tips: "nondeterministic_output"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Returns the time to live of fields in milliseconds", Tips: "nondeterministic_output"},
 	{Name: "hsetex", Syntax: "key [FNX|FXX] [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|KEEPTTL] FIELDS <numfields:integer field value [field value ...]>",
 		Flags: Write | DenyOOM | Fast, Element: 6, KeyAccess: "RW update", Level: 4, Run: runHSetEX,
 		Traits: TakesLifetime, private: claims, form: replicacmd.Fields, cost: argumentsCost,
-		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of fields, optionally with a time to live and a condition on the fields, or with NX or XX on the key"},
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field",
+		Summary: "Sets the values of fields, optionally with a time to live and a condition on the fields, or with NX or XX on the key"},
 	{Name: "httl", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHTTL,
-		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time to live of fields in seconds", Tips: "nondeterministic_output"},
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field",
+		Summary: "Returns the time to live of fields in seconds", Tips: "nondeterministic_output"},
 }

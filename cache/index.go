@@ -402,7 +402,9 @@ func (s *indexSource) EachField(visit func(name, value []byte) bool) {
 		return
 	}
 	h := v.AsExpiringHash()
-	h.Each(0, h.Fields(), func(name, value []byte, deadline Millis) bool { return !lives(deadline, s.now) || visit(name, value) })
+	h.Each(0, h.Fields(), func(name, value []byte, deadline Millis) bool {
+		return !lives(deadline, s.now) || visit(name, value)
+	})
 }
 
 func (s *indexSource) Touch() {
