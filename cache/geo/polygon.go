@@ -48,13 +48,15 @@ func direction(x, y float64) float64 {
 
 // has reports whether a place is inside the polygon.
 func (p *Polygon) has(at Place) (inside bool) {
-	if at.Longitude < p.from.Longitude || at.Longitude > p.to.Longitude || at.Latitude < p.from.Latitude || at.Latitude > p.to.Latitude {
+	if at.Longitude < p.from.Longitude || at.Longitude > p.to.Longitude ||
+		at.Latitude < p.from.Latitude || at.Latitude > p.to.Latitude {
 		return false
 	}
 	b := p.vertices[len(p.vertices)-1]
 	for _, a := range p.vertices {
 		if (a.Latitude > at.Latitude) != (b.Latitude > at.Latitude) {
-			crossing := float64((b.Longitude-a.Longitude)*(at.Latitude-a.Latitude))/(b.Latitude-a.Latitude) + a.Longitude
+			crossing := float64((b.Longitude-a.Longitude)*(at.Latitude-a.Latitude))/(b.Latitude-a.Latitude) +
+				a.Longitude
 			inside = inside != (at.Longitude < crossing)
 		}
 		b = a
