@@ -77,7 +77,8 @@ func layOut(h header, layers []layer, items uint64) error {
 	case len(layers) == 0 || len(layers) > maxLayers:
 		return errLayers
 	case h.options&^(optionUnrounded|optionNonScaling) != optionHash64:
-		return errors.New("the filter has unknown options, or the hash function of RedisBloom 1; create it again from its items")
+		return errors.New(
+			"the filter has unknown options, or the hash function of RedisBloom 1; create it again from its items")
 	case h.expansion > maxExpansion || h.expansion == 0 && h.scales():
 		return errors.New("the filter has an impossible expansion")
 	}

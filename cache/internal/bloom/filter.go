@@ -10,9 +10,11 @@ import (
 
 // The errors for a filter that cannot accept another item.
 var (
-	errFull      = errors.New("non scaling filter is full")
-	errTooLarge  = errors.New("the filter would be larger than 512 MiB; spread its items over several keys, or allow a higher error rate")
-	errExhausted = errors.New("the filter cannot add a layer with a lower error rate; reserve a new one with a larger capacity or expansion")
+	errFull     = errors.New("non scaling filter is full")
+	errTooLarge = errors.New(
+		"the filter would be larger than 512 MiB; spread its items over several keys, or allow a higher error rate")
+	errExhausted = errors.New(
+		"the filter cannot add a layer with a lower error rate; reserve a new one with a larger capacity or expansion")
 )
 
 // IsFull reports whether an error reply says that a filter cannot grow, for a reason that applies in RedisBloom too.
