@@ -9,7 +9,12 @@ import (
 type visitor func(m jsondoc.Match, v jsondoc.Value) error
 
 // kindNames describes the kinds that inspect and update can require, in the wording of RedisJSON's errors.
-var kindNames = [...]string{jsondoc.Boolean: "a bool", jsondoc.String: "a string", jsondoc.Array: "an array", jsondoc.Object: "an object"}
+var kindNames = [...]string{
+	jsondoc.Boolean: "a bool",
+	jsondoc.String:  "a string",
+	jsondoc.Array:   "an array",
+	jsondoc.Object:  "an object",
+}
 
 // visitAll replies with an array containing visit's reply for each match of the given kind, and null for any other
 // match.

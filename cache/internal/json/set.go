@@ -108,7 +108,8 @@ var comma, colon = []byte(","), []byte(":")
 // object.
 func (c *call) addMember(v jsondoc.Value) (jsondoc.Value, error) {
 	if !c.path.IsStatic() {
-		return nil, replyError("ERR wrong static path: it matches nothing, and only a path of single names and indexes can add a member")
+		return nil, replyError(
+			"ERR wrong static path: it matches nothing, and only a path of single names and indexes can add a member")
 	}
 	name := c.path.LastName()
 	if name == nil {
