@@ -99,7 +99,11 @@ func (c *compactor) fail(problem string) bool {
 		problem += " (a string needs double quotes)"
 	}
 	before := c.in[:c.at]
-	c.err = &SyntaxError{Line: 1 + bytes.Count(before, []byte("\n")), Column: c.at - bytes.LastIndexByte(before, '\n'), Problem: problem}
+	c.err = &SyntaxError{
+		Line:    1 + bytes.Count(before, []byte("\n")),
+		Column:  c.at - bytes.LastIndexByte(before, '\n'),
+		Problem: problem,
+	}
 	return false
 }
 
@@ -223,7 +227,8 @@ func mayRepeat(text []byte, members []member) bool {
 	}
 	for i, a := range members {
 		for _, b := range members[:i] {
-			if a.start-a.lead == b.start-b.lead && text[a.start-3] == text[b.start-3] && bytes.Equal(a.name(text), b.name(text)) {
+			if a.start-a.lead == b.start-b.lead && text[a.start-3] == text[b.start-3] &&
+				bytes.Equal(a.name(text), b.name(text)) {
 				return true
 			}
 		}

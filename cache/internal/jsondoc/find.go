@@ -90,7 +90,12 @@ func (f *finder) emit(m Match) {
 
 // child returns the Match for the current position of c, a cursor over m.
 func (m Match) child(c *Cursor) Match {
-	return Match{lead: m.start + int32(c.lead), start: m.start + int32(c.start), end: m.start + int32(c.end), depth: m.depth + 1}
+	return Match{
+		lead:  m.start + int32(c.lead),
+		start: m.start + int32(c.start),
+		end:   m.start + int32(c.end),
+		depth: m.depth + 1,
+	}
 }
 
 // apply continues the path from each child of parent that the selector selects. The argument next is the path's next

@@ -14,7 +14,8 @@ func (s *Style) IsCompact() bool { return len(s.Indent)+len(s.Newline)+len(s.Spa
 func (w *Workspace) Format(dst []byte, v Value, style *Style) ([]byte, error) {
 	base := len(dst)
 	for at, depth := 0, 0; at < len(v); {
-		if int64(len(dst)-base+len(style.Newline)+len(style.Space))+int64(depth+1)*int64(len(style.Indent)) > MaxOutputBytes {
+		if int64(len(dst)-base+len(style.Newline)+len(style.Space))+int64(depth+1)*int64(len(style.Indent)) >
+			MaxOutputBytes {
 			return dst[:base], ErrTooMuchOutput
 		}
 		end := at + 1

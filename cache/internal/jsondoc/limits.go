@@ -42,6 +42,8 @@ var (
 	ErrTooDeep        = errors.New("the JSON document would be nested more than 128 levels deep")
 	ErrTooManyMatches = errors.New("the path matches more than 4194304 values; select fewer, for example with a slice")
 	ErrTooMuchOutput  = errors.New("the reply would be larger than 256 MiB; select fewer values")
-	ErrTooMuchGrowth  = errors.New("the documents would grow by more than 64 MiB beyond the arguments; change fewer in one command")
-	ErrTooMuchEffort  = errors.New("the command needs too much work for this document; use fewer paths, descents (..) or filters")
+	ErrTooMuchGrowth  = errors.New(
+		"the documents would grow by more than 64 MiB beyond the arguments; change fewer in one command")
+	ErrTooMuchEffort = errors.New(
+		"the command needs too much work for this document; use fewer paths, descents (..) or filters")
 )

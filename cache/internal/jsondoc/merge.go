@@ -17,7 +17,8 @@ func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (
 		return dst, ErrTooLarge
 	}
 	base := len(dst)
-	dst = w.mergeWithin(Grow(dst, len(doc)+len(patch)), doc, Match{end: int32(len(doc))}, slices.Compact(matches), patch)
+	dst = w.mergeWithin(Grow(dst, len(doc)+len(patch)), doc, Match{end: int32(len(doc))},
+		slices.Compact(matches), patch)
 	if len(dst)-base > MaxBytes {
 		return dst[:base], ErrTooLarge
 	}

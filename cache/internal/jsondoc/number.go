@@ -43,7 +43,9 @@ func (v Value) isInteger() bool {
 }
 
 func (v Value) fits64Bits() bool {
-	return v.isInteger() && compareIntegers(v, Value("-9223372036854775808")) >= 0 && compareIntegers(v, Value("18446744073709551615")) <= 0
+	return v.isInteger() &&
+		compareIntegers(v, Value("-9223372036854775808")) >= 0 &&
+		compareIntegers(v, Value("18446744073709551615")) <= 0
 }
 
 // compareNumbers compares two integers exactly, and other numbers as float64.
@@ -57,7 +59,9 @@ func compareNumbers(a, b Value) int {
 func compareIntegers(a, b Value) int {
 	signA, digitsA := splitSign(a)
 	signB, digitsB := splitSign(b)
-	return cmp.Or(cmp.Compare(signA, signB), signA*cmp.Compare(len(digitsA), len(digitsB)), signA*bytes.Compare(digitsA, digitsB))
+	return cmp.Or(cmp.Compare(signA, signB),
+		signA*cmp.Compare(len(digitsA), len(digitsB)),
+		signA*bytes.Compare(digitsA, digitsB))
 }
 
 func splitSign(v Value) (sign int, digits []byte) {

@@ -237,7 +237,11 @@ func (s *pathParser) leave() { s.depth-- }
 var comparisons = [...]struct {
 	token string
 	op    op
-}{{"==", opEqual}, {"!=", opNotEqual}, {"<=", opLessOrEqual}, {">=", opGreaterOrEqual}, {"<", opLess}, {">", opGreater}, {"=~", opMatch}}
+}{
+	{"==", opEqual}, {"!=", opNotEqual},
+	{"<=", opLessOrEqual}, {">=", opGreaterOrEqual}, {"<", opLess}, {">", opGreater},
+	{"=~", opMatch},
+}
 
 func (s *pathParser) condition() ref {
 	switch {
