@@ -219,7 +219,10 @@ func asinPair(x, low float64) (y, yLow float64) {
 	}
 	// The polynomial approximates the angle to within 1e-11. The error in its sine then gives a correction.
 	p := math.FMA(square, 0.029317325711672913, 0.005433409787414301)
-	for _, next := range [...]float64{0.01930934622704081, 0.02213196454829642, 0.030397671954231247, 0.04464235707935386, 0.07500000600759302, 0.16666666665490837} {
+	for _, next := range [...]float64{
+		0.01930934622704081, 0.02213196454829642, 0.030397671954231247,
+		0.04464235707935386, 0.07500000600759302, 0.16666666665490837,
+	} {
 		p = math.FMA(square, p, next)
 	}
 	y = math.FMA(float64(p*square), x, x)
