@@ -64,7 +64,9 @@ func (s *Smallness) ratePatterns(c *Census, memory int64) {
 			order = append(order, p)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b pattern) int { return cmp.Compare(c.patterns[a].bytes, c.patterns[b].bytes) })
+	slices.SortStableFunc(order, func(a, b pattern) int {
+		return cmp.Compare(c.patterns[a].bytes, c.patterns[b].bytes)
+	})
 	sum := 0.0
 	for _, p := range order {
 		sum += c.patterns[p].bytes / float64(max(1, memory))
