@@ -43,7 +43,8 @@ func (p *parser) condition(scope *[]int) *node {
 		}
 		return n
 	}
-	return p.fail(fmt.Sprintf("%s is a %v field, so its condition looks like %s", quoted(f.name), f.typ, conditionExamples[f.typ]))
+	return p.fail(fmt.Sprintf("%s is a %v field, so its condition looks like %s",
+		quoted(f.name), f.typ, conditionExamples[f.typ]))
 }
 
 var conditionExamples = [...]string{

@@ -242,7 +242,8 @@ func (d *Definition) parseField(a *arguments) {
 	case "GEOSHAPE":
 		a.unsupported("the type "+typ, "keep points in a GEO field")
 	default:
-		a.fail(fmt.Sprintf("the field %s has the type %s; want TAG, NUMERIC, TEXT, GEO or VECTOR", quoted(f.name), quoted(typ)))
+		a.fail(fmt.Sprintf("the field %s has the type %s; want TAG, NUMERIC, TEXT, GEO or VECTOR",
+			quoted(f.name), quoted(typ)))
 	}
 	for f.parseOption(a) {
 	}

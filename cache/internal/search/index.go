@@ -73,7 +73,8 @@ func NewIndex(d *Definition) *Index {
 
 // Bytes returns the memory used by the index.
 func (x *Index) Bytes() int {
-	n := int(unsafe.Sizeof(*x)) + x.recordBytes + x.keys.bytes + x.timers.bytes + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
+	n := int(unsafe.Sizeof(*x)) + x.recordBytes + x.keys.bytes + x.timers.bytes +
+		len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
 	n += int(unsafe.Sizeof([]document{}))*cap(x.pages) + 8*(cap(x.used)+cap(x.unaltered))
 	for i := range x.postings {
 		n += int(unsafe.Sizeof(tree{})) + x.postings[i].bytes
@@ -240,7 +241,8 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 		case f.typ == textField:
 			newText = newText || !bytes.Equal(old, data)
 		case f.typ != vectorField && !f.unindexed && !bytes.Equal(old, data):
-			r.oldKeys, r.newKeys = distinct(f.appendKeys(r.oldKeys[:0], old)), distinct(f.appendKeys(r.newKeys[:0], data))
+			r.oldKeys, r.newKeys = distinct(f.appendKeys(r.oldKeys[:0], old)),
+				distinct(f.appendKeys(r.newKeys[:0], data))
 			work += x.postings[i].exchange(doc, r.oldKeys, r.newKeys) * lookupWork
 		}
 	}

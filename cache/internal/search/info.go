@@ -69,7 +69,8 @@ func (d *Definition) replyInfo(r *resp.Reply, found *result) {
 	pairs := []pair{
 		textPair("index_name", d.Name),
 		listPair("index_options", d.options),
-		mapPair("index_definition", textPair("key_type", on), listPair("prefixes", d.prefixes), numberPair("default_score", d.score)),
+		mapPair("index_definition",
+			textPair("key_type", on), listPair("prefixes", d.prefixes), numberPair("default_score", d.score)),
 		{"attributes", func(r *resp.Reply) {
 			r.Array(len(d.fields))
 			for i := range d.fields {
@@ -93,7 +94,8 @@ func (d *Definition) replyInfo(r *resp.Reply, found *result) {
 		integerPair("cleaning", 0),
 		mapPair("gc_stats"), mapPair("cursor_stats"), mapPair("dialect_stats"),
 		mapPair("Index Errors", integerPair("indexing failures", found.failed),
-			textPair("last indexing error", cmp.Or(found.failure.reason, "N/A")), textPair("last indexing error key", cmp.Or(found.failure.key, "N/A"))),
+			textPair("last indexing error", cmp.Or(found.failure.reason, "N/A")),
+			textPair("last indexing error key", cmp.Or(found.failure.key, "N/A"))),
 		listPair("field statistics", nil),
 	)
 	if d.stopWords != nil {
@@ -104,7 +106,11 @@ func (d *Definition) replyInfo(r *resp.Reply, found *result) {
 
 // replyInfo appends one attribute. In RESP2, its flags follow the name-value pairs as single words.
 func (f *field) replyInfo(r *resp.Reply) {
-	pairs := []pair{textPair("identifier", string(f.identifier)), textPair("attribute", f.name), textPair("type", f.typ.String())}
+	pairs := []pair{
+		textPair("identifier", string(f.identifier)),
+		textPair("attribute", f.name),
+		textPair("type", f.typ.String()),
+	}
 	switch f.typ {
 	case tagField:
 		pairs = append(pairs, textPair("SEPARATOR", f.separator))

@@ -176,7 +176,9 @@ type plan struct {
 func (x *Index) cover(p *plan, n *node, limit int) bool {
 	switch n.op {
 	case opAnd, opPhrase, opWeight:
-		return x.coverRarest(p, len(n.operands), limit, func(p *plan, i, limit int) bool { return x.cover(p, n.operands[i], limit) })
+		return x.coverRarest(p, len(n.operands), limit, func(p *plan, i, limit int) bool {
+			return x.cover(p, n.operands[i], limit)
+		})
 	case opOr:
 		return !slices.ContainsFunc(n.operands, func(operand *node) bool { return !x.cover(p, operand, limit) })
 	case opRange:

@@ -372,7 +372,8 @@ func (p *parser) words(scope []int) *node {
 // as a stop word.
 func (p *parser) wordIn(scope []int, word pattern, plain bool) *node {
 	words, anyStart, anyEnd := appendWords(nil, word.text), word.anyStart, word.anyEnd
-	stop := plain && len(words) > 1 && !anyStart && !anyEnd && !p.q.keepsStopWords && p.q.def.isStopWord(words[1:len(words)-1])
+	stop := plain && len(words) > 1 && !anyStart && !anyEnd &&
+		!p.q.keepsStopWords && p.q.def.isStopWord(words[1:len(words)-1])
 	if anyStart && len(words) > 2 {
 		words = words[1:]
 	}

@@ -67,7 +67,12 @@ func (s *Search) adopt(partial []byte) {
 		return
 	}
 	const limit = 1 << 48 // small enough that sums do not overflow
-	part := result{err: Error(d.bytes()), total: int(d.number(limit)), indexBytes: int(d.number(limit)), failed: int(d.number(limit))}
+	part := result{
+		err:        Error(d.bytes()),
+		total:      int(d.number(limit)),
+		indexBytes: int(d.number(limit)),
+		failed:     int(d.number(limit)),
+	}
 	part.failure = failure{string(d.bytes()), string(d.bytes())}
 	n := int(d.number(uint64(min(s.q.keep(), len(partial)))))
 	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.damaged; {

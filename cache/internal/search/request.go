@@ -135,11 +135,14 @@ func (q *request) parseOption(a *arguments, o *options) {
 		o.sortBy, q.descending = &name, !a.take("ASC") && a.take("DESC")
 	case "INFIELDS":
 		q.textFields = nil
-		a.within(a.list(option, maxListed), func(a *arguments) { q.textFields = append(q.textFields, q.fieldOf(a, option, textField)) })
+		a.within(a.list(option, maxListed), func(a *arguments) {
+			q.textFields = append(q.textFields, q.fieldOf(a, option, textField))
+		})
 	case "INKEYS":
 		o.filter(a, parseKeys(a))
 	case "FILTER":
-		o.filter(a, &node{op: opRange, field: q.fieldOf(a, option, numericField), first: parseBound(a, 1), last: parseBound(a, -1)})
+		o.filter(a, &node{op: opRange, field: q.fieldOf(a, option, numericField),
+			first: parseBound(a, 1), last: parseBound(a, -1)})
 	case "GEOFILTER":
 		o.filter(a, q.parseGeoFilter(a))
 	default:
@@ -236,7 +239,8 @@ func (q *request) sortBy(a *arguments, name string) {
 		return
 	}
 	if q.sortField = q.def.field(name); q.sortField == none || q.def.fields[q.sortField].typ == vectorField {
-		a.fail("SORTBY names " + quoted(name) + ", which is neither a TAG, NUMERIC or TEXT field of the index nor a distance of the query")
+		a.fail("SORTBY names " + quoted(name) +
+			", which is neither a TAG, NUMERIC or TEXT field of the index nor a distance of the query")
 	}
 }
 

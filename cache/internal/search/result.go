@@ -48,9 +48,12 @@ type hit struct {
 func (h *hit) size() int { return len(h.key) + len(h.text) + len(h.content) }
 
 var (
-	errTooLarge  = Error(fmt.Sprintf("ERR the result has more than %d MiB: lower the LIMIT, or name fewer fields in RETURN", maxResultBytes>>20))
+	errTooLarge = Error(fmt.Sprintf(
+		"ERR the result has more than %d MiB: lower the LIMIT, or name fewer fields in RETURN", maxResultBytes>>20))
 	errTooCostly = Error("ERR the query has too many terms for the size of a document: divide it into several searches")
-	errTooMany   = Error(fmt.Sprintf("ERR LIMIT reaches beyond the first %d matches: narrow the query, for example by a range of the sorted field", maxHits))
+	errTooMany   = Error(fmt.Sprintf(
+		"ERR LIMIT reaches beyond the first %d matches: narrow the query, for example by a range of the sorted field",
+		maxHits))
 )
 
 // compare orders hits from best to worst. Hits with different keys never compare equal.

@@ -181,8 +181,8 @@ func (s *Search) pause() {
 // begin starts a scan of x and chooses where its candidates come from.
 func (s *Search) begin(x *Index) {
 	sc := &s.scan
-	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc,
-		rows: sc.rows.emptied()}
+	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0],
+		next: noDoc, rows: sc.rows.emptied()}
 	for _, c := range s.q.vectors {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}

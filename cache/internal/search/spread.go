@@ -75,7 +75,9 @@ func (c *scoring) matchesWord(n *node, f *field, data []byte) bool {
 	if n.isText() && n.op != opPhrase {
 		return c.frequency(n, f, data) > 0
 	}
-	return n.op != opNot && slices.ContainsFunc(n.operands, func(part *node) bool { return c.matchesWord(part, f, data) })
+	return n.op != opNot && slices.ContainsFunc(n.operands, func(part *node) bool {
+		return c.matchesWord(part, f, data)
+	})
 }
 
 // minGap returns the smallest difference between an element of a and an element of b, or 0 if a is empty. Both must be

@@ -49,7 +49,8 @@ func (q *request) collectTerms(n *node) (varies bool) {
 
 // hasScore reports whether any part of n contributes to a BM25STD score.
 func (n *node) hasScore() bool {
-	return n.op == opAll || n.op == opTags || n.isText() || n.op != opNot && slices.ContainsFunc(n.operands, (*node).hasScore)
+	return n.op == opAll || n.op == opTags || n.isText() ||
+		n.op != opNot && slices.ContainsFunc(n.operands, (*node).hasScore)
 }
 
 // survey is the state of a survey in one index. Counts are not corrected if the index changes between time slices.

@@ -158,7 +158,8 @@ func (t *table) resolve(a *arguments, step, name string) int {
 	case i != none:
 		return t.names[i].column
 	case t.grouped:
-		a.fail(fmt.Sprintf("%s names %s, which the last GROUPBY has dropped: group by it, or REDUCE it", step, quoted(name)))
+		a.fail(fmt.Sprintf("%s names %s, which the last GROUPBY has dropped: group by it, or REDUCE it",
+			step, quoted(name)))
 	default:
 		a.fail(fmt.Sprintf("%s names %s, which is not loaded nor in pipeline: add it to LOAD", step, quoted(name)))
 	}
