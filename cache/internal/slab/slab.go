@@ -260,7 +260,8 @@ func (s *Allocator) Release(r Ref) {
 func (s *Allocator) Settle() {
 	for s.released != noRef {
 		ci := s.free()
-		if k := &s.classes[ci]; k.live*s.Density.Of < k.cells*s.Density.Used && (k.bytes >= s.Density.From || ci >= classCount) {
+		if k := &s.classes[ci]; k.live*s.Density.Of < k.cells*s.Density.Used &&
+			(k.bytes >= s.Density.From || ci >= classCount) {
 			s.evacuate(ci, s.Density.Moves)
 		}
 	}
