@@ -276,7 +276,8 @@ func XAck(c *Call) {
 
 // badSubcommand appends the error for a subcommand with invalid arguments.
 func (c *Call) badSubcommand(container string) {
-	c.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try " + container + " HELP.")
+	c.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) +
+		"'. Try " + container + " HELP.")
 }
 
 // parseGroupOptions parses the arguments of XGROUP that follow the id.

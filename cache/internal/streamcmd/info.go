@@ -102,7 +102,8 @@ func XInfoStream(c *Call) {
 	options, count := c.Args[3:], int64(shownInFull)
 	switch {
 	case len(options) == 0:
-	case len(options) != 1 && len(options) != 3, !module.Is(options[0], "full"), len(options) == 3 && !module.Is(options[1], "count"):
+	case len(options) != 1 && len(options) != 3, !module.Is(options[0], "full"),
+		len(options) == 3 && !module.Is(options[1], "count"):
 		c.badSubcommand("XINFO")
 		return
 	case len(options) == 3:

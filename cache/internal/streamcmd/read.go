@@ -125,7 +125,8 @@ func XRevRange(c *Call) { entriesBetween(c, true) }
 
 // parseInterval parses the ids at both ends of a range. An id with the prefix "(" is exclusive.
 func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
-	parse := func(arg []byte, seq uint64, beside func(stream.ID) (stream.ID, bool), errText string) (id stream.ID, ok bool) {
+	parse := func(arg []byte, seq uint64, beside func(stream.ID) (stream.ID, bool),
+		errText string) (id stream.ID, ok bool) {
 		excluded := len(arg) > 1 && arg[0] == '('
 		if excluded {
 			arg = arg[1:]
