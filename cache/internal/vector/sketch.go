@@ -174,7 +174,11 @@ type estimator struct {
 
 // newEstimator returns an estimator for query with a margin of the given number of standard deviations.
 func (k *sketcher) newEstimator(query []float32, deviations float64) *estimator {
-	e := &estimator{metric: k.spec.Metric, rotated: append([]float32(nil), query...), signs: make([]uint64, len(k.signs))}
+	e := &estimator{
+		metric:  k.spec.Metric,
+		rotated: append([]float32(nil), query...),
+		signs:   make([]uint64, len(k.signs)),
+	}
 	k.rotate(e.rotated)
 	if k.cosines == nil || k.deviations != deviations {
 		k.cosines, k.deviations = cosinesFor(len(query), deviations), deviations

@@ -72,7 +72,8 @@ var errNotFinite = errors.New("the vector has a component that is NaN, infinite 
 func (s Spec) Decode(dst []float32, blob []byte) ([]float32, error) {
 	size := typeBytes[s.Type]
 	if len(blob) != s.Dim*size {
-		return dst[:0], fmt.Errorf("the vector has %d bytes, but %d components of %s take %d", len(blob), s.Dim, s.Type, s.Dim*size)
+		return dst[:0], fmt.Errorf("the vector has %d bytes, but %d components of %s take %d",
+			len(blob), s.Dim, s.Type, s.Dim*size)
 	}
 	dst = slices.Grow(dst[:0], s.Dim)[:s.Dim]
 	for i := range dst {
