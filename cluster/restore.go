@@ -42,7 +42,8 @@ type restoreMark struct {
 }
 
 func (r restoreMark) change() []topology.TextChange {
-	body := fmt.Sprintln(r.restorer, r.Began, r.Ended, r.Done, r.Bytes) + r.Problem[:min(len(r.Problem), maxProblemBytes)]
+	body := fmt.Sprintln(r.restorer, r.Began, r.Ended, r.Done, r.Bytes) +
+		r.Problem[:min(len(r.Problem), maxProblemBytes)]
 	return []topology.TextChange{{Text: topology.Text{Name: restoreText, Body: body}}}
 }
 

@@ -67,8 +67,9 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 }
 
 // errFirstSnapshot is the reply to CONFIG SET appendonly yes if the new log's first snapshot fails.
-var errFirstSnapshot = errors.New("the log has begun, but its first snapshot has failed: see the log of the server. It tries again; " +
-	"until then a crash loses all writes since the last dump")
+var errFirstSnapshot = errors.New(
+	"the log has begun, but its first snapshot has failed: see the log of the server. It tries again; " +
+		"until then a crash loses all writes since the last dump")
 
 // The node calls the following methods for CONFIG SET appendonly no, after it has written an RDB file. If the process
 // dies partway through, HandOver deletes the rest of the log on the next startup.
