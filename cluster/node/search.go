@@ -47,7 +47,8 @@ func (q *query) part(shards []int) []byte {
 	for _, shard := range shards {
 		list = append(strconv.AppendInt(list, int64(shard), 10), ' ')
 	}
-	head := [][]byte{[]byte("ft._part"), []byte("search"), []byte(q.index.Digest), []byte(q.cmd.Name), []byte(q.permissions), list}
+	head := [][]byte{[]byte("ft._part"), []byte("search"), []byte(q.index.Digest), []byte(q.cmd.Name),
+		[]byte(q.permissions), list}
 	if len(q.round) > 0 {
 		head = slices.Replace(head, 1, 2, []byte("round"), q.round)
 	}
@@ -146,7 +147,8 @@ func (s *scatterGather) ask(shards []int) {
 		switch owner := n.layout.Owner(shard); {
 		case routes != nil && !routes.Layout.Has(shard): // the asking node learned of a split before this one
 			lost = append(lost, shard)
-		case routes == nil || routes.Member && (routes.Shards[shard].Led || routes.Shards[shard].Held && n.Replicated()):
+		case routes == nil ||
+			routes.Member && (routes.Shards[shard].Led || routes.Shards[shard].Held && n.Replicated()):
 			byOwner[owner] = append(byOwner[owner], shard)
 		case routes.Member && routes.Shards[shard].Peer != "" && !s.forPeer:
 			byPeer[routes.Shards[shard].Peer] = append(byPeer[routes.Shards[shard].Peer], shard)
@@ -224,7 +226,8 @@ func (s *scatterGather) unanswered() error {
 	if s.node.Replicated() {
 		return indexset.Refusal(cache.NoLeader.Fault(nil))
 	}
-	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v", s.missing[len(s.missing)-1], s.reason))
+	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v",
+		s.missing[len(s.missing)-1], s.reason))
 }
 
 // shardScan searches some of an actor's shards, one after another. It works in short time slices, so that other

@@ -81,7 +81,9 @@ func (c *Client) indexGuard(cmd *cache.Command, name []byte) func(*indexset.Defi
 		}
 		for _, prefix := range d.Prefixes() {
 			if !user.WritesPrefix(cmd, args, prefix) {
-				return indexset.Refusal(fmt.Sprintf("NOPERM User %s may not write all keys with the prefix %.100q, which the index covers", user.Name(), prefix))
+				return indexset.Refusal(fmt.Sprintf(
+					"NOPERM User %s may not write all keys with the prefix %.100q, which the index covers",
+					user.Name(), prefix))
 			}
 		}
 		return nil
@@ -177,11 +179,12 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	case c.sess.Divided() && cache.Is(args[1], "keys"):
 		search := bytes.Fields([]byte("FT.SEARCH index * NOCONTENT LIMIT 0 " + strconv.Itoa(dropBatchSize)))
 		search[1] = args[2]
-		c.query(a.node.shared.Table.Lookup([]byte("ft.dropindex")), search, func(result *cache.Query, r *resp.Reply, took time.Duration) {
-			flat := resp.Reply{Proto: 2}
-			result.Reply(&flat, took)
-			r.Raw(flat.AppendTo(nil))
-		})
+		c.query(a.node.shared.Table.Lookup([]byte("ft.dropindex")), search,
+			func(result *cache.Query, r *resp.Reply, took time.Duration) {
+				flat := resp.Reply{Proto: 2}
+				result.Reply(&flat, took)
+				r.Raw(flat.AppendTo(nil))
+			})
 	case c.sess.Divided() && cache.Is(args[1], "flush"):
 		reply := c.laterReply()
 		x.dropAll(func(dropped int, err error) {
@@ -273,7 +276,8 @@ var searchCommands = []command{
 		Summary:    "Joins the best matches of a query with the nearest vectors.",
 		Syntax: "index:string [queries:integer] SEARCH query:string VSIM field vector:string " +
 			"[option:string [option:string ...]]", Traits: trait.AllShards}),
-	searchRow(inDatabaseZero(errCreateElsewhere, ftCreate), cache.Command{Name: "ft.create", Flags: cache.Write | cache.DenyOOM, Arity: -5,
+	searchRow(inDatabaseZero(errCreateElsewhere, ftCreate), cache.Command{Name: "ft.create",
+		Flags: cache.Write | cache.DenyOOM, Arity: -5,
 		Complexity: "O(K) where K is the number of fields; the existing keys are indexed in the background",
 		Summary:    "Creates an index of the hashes or JSON documents whose keys have certain prefixes.",
 		Traits:     trait.AllNodes | trait.Audited,
@@ -285,10 +289,14 @@ var searchCommands = []command{
 	queryRow(ftSearch, cache.Command{Name: "ft.info", Complexity: "O(1), or O(N) for a user who may not read all keys",
 		Traits: trait.AllShards, Summary: "Returns the definition of an index and the number of its keys.",
 		Syntax: "index:string"}),
-	searchRow(ftList, cache.Command{Name: "ft._list", Flags: cache.ReadOnly, Complexity: "O(N) where N is the number of indexes",
-		Traits: trait.AllNodes, Summary: "Returns the names of all indexes."}),
-	searchRow(ftPart, cache.Command{Name: "ft._part", Flags: cache.SkipMonitor, Internal: true, Complexity: "O(N) where N is the number of matching keys",
-		Traits: trait.ThisNode, Summary: "Runs a part of a command about indexes. Only the server itself sends it.", Syntax: "argument:string [argument:string ...]"}),
+	searchRow(ftList, cache.Command{Name: "ft._list", Flags: cache.ReadOnly,
+		Complexity: "O(N) where N is the number of indexes",
+		Traits:     trait.AllNodes, Summary: "Returns the names of all indexes."}),
+	searchRow(ftPart, cache.Command{Name: "ft._part", Flags: cache.SkipMonitor, Internal: true,
+		Complexity: "O(N) where N is the number of matching keys",
+		Traits:     trait.ThisNode,
+		Summary:    "Runs a part of a command about indexes. Only the server itself sends it.",
+		Syntax:     "argument:string [argument:string ...]"}),
 	queryRow(ftSearch, cache.Command{Name: "ft.search", Complexity: "O(N) where N is the number of matching keys",
 		Summary: "Returns the keys of an index that match a query, with their contents.",
 		Traits:  trait.AllShards | trait.TakesDialect,

@@ -76,7 +76,8 @@ func (cs *cursors) open(c *cursor, r *resp.Reply) {
 		size += other.Bytes
 	}
 	if len(cs.byID) == maxCursors || size > maxCursorBytes {
-		r.Error(fmt.Sprintf("ERR a node has at most %d cursors with %d MiB: read others to their end, or send FT.CURSOR DEL",
+		r.Error(fmt.Sprintf(
+			"ERR a node has at most %d cursors with %d MiB: read others to their end, or send FT.CURSOR DEL",
 			maxCursors, maxCursorBytes>>20))
 		return
 	}
