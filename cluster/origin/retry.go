@@ -44,7 +44,9 @@ func (b *Backlog) overtake(arrived []*Owed) {
 // again. The argument "to" is the number of the last write in the refused batch. The retried write's own number doesn't
 // show its age, because the retry renumbered it.
 func (b *Backlog) overtaken(again *Owed, to uint64) bool {
-	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool { return !u.outdated && string(u.Name) == string(again.Name) })
+	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool {
+		return !u.outdated && string(u.Name) == string(again.Name)
+	})
 }
 
 func (b *Backlog) outdate(fits func(*Owed) bool) {
