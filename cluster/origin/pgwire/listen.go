@@ -68,7 +68,8 @@ func (l *Listen) Begin(out []byte) []byte { return l.AppendCheck(appendRun(out, 
 // AppendCheck appends a request that inspects the table, if any, and gets an immediate reply. Notices reads the reply.
 func (l *Listen) AppendCheck(out []byte) []byte {
 	if l.table != "" {
-		out = appendRun(out, inspection, Arg{Value: []byte(l.table)}, Arg{Value: []byte(l.trigger)}, Arg{Value: []byte(l.settings)})
+		out = appendRun(out, inspection,
+			Arg{Value: []byte(l.table)}, Arg{Value: []byte(l.trigger)}, Arg{Value: []byte(l.settings)})
 	}
 	return AppendPing(out)
 }
@@ -101,7 +102,8 @@ func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	case string(row[4]) == "t":
 		l.Gap = fmt.Errorf("the trigger of the table %s was made for another primary key: %s", l.table, advice)
 	case string(row[3]) == "t":
-		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s",
+		l.Gap = fmt.Errorf(
+			"the trigger of the table %s writes keys with another time zone or format than this server: %s",
 			l.table, advice)
 	case row[2] != nil:
 		l.Gap = fmt.Errorf("the trigger of the table %s misses changes in the replication role: %s", row[2], advice)

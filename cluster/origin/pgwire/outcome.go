@@ -21,7 +21,8 @@ const (
 // inserts reports whether the write creates the row if it is missing. A partial write that only deletes fields or
 // changes the expiration time doesn't.
 func (r *row) inserts() bool {
-	return !r.partial || slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != notSent && c.source != asExpiry })
+	return !r.partial ||
+		slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != notSent && c.source != asExpiry })
 }
 
 // deadlineCell returns the cell for the expiration column, or nil.
@@ -99,8 +100,9 @@ func (t *table) del(further string) string {
 	if t.ruled {
 		return del
 	}
-	return "WITH gone AS (" + del + " RETURNING 1) SELECT CASE WHEN EXISTS (TABLE gone) THEN '0'\nWHEN EXISTS (SELECT FROM " + t.path + " t" + t.where() +
-		" FOR KEY SHARE) THEN '" + skippedMark + "' ELSE '0' END::int"
+	return "WITH gone AS (" + del +
+		" RETURNING 1) SELECT CASE WHEN EXISTS (TABLE gone) THEN '0'\nWHEN EXISTS (SELECT FROM " +
+		t.path + " t" + t.where() + " FOR KEY SHARE) THEN '" + skippedMark + "' ELSE '0' END::int"
 }
 
 // marked returns the error that the mark in e stands for. It returns nil if there is no mark, or if e came from a

@@ -48,7 +48,8 @@ const (
 
 // rowOf returns the effect of a write, or the reason why the table can't store it.
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
-	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
+	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)),
+		keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
 	r.expects = t.expectationOf(w.Expects, hash)
 	err := sqlrows.CheckType(w, hash)
 	switch {
@@ -196,7 +197,8 @@ func (r *row) appendArgs(args []Arg) []Arg {
 func (r *row) value(i, parameter int) string {
 	switch f := &r.table.fields[i]; r.cells[i].source {
 	case asJSON:
-		return fmt.Sprintf(`(SELECT v FROM json_to_record(('{"v":' || $%d::text || '}')::json) x (v %s))`, parameter, f.exact)
+		return fmt.Sprintf(`(SELECT v FROM json_to_record(('{"v":' || $%d::text || '}')::json) x (v %s))`,
+			parameter, f.exact)
 	case asExpiry:
 		return fmt.Sprintf("$%d::timestamptz", parameter)
 	default:
@@ -242,7 +244,8 @@ func (r *row) sql() string {
 		}
 		if i < len(t.key) {
 			star := fmt.Sprintf("$%d::text", len(t.key)+i+1)
-			keys, names, values = append(keys, f.name), append(names, f.name), append(values, fmt.Sprintf("$%d::%s", i+1, f.kind))
+			keys, names, values = append(keys, f.name), append(names, f.name),
+				append(values, fmt.Sprintf("$%d::%s", i+1, f.kind))
 			fits = append(fits, fmt.Sprintf("$%d::%s::%s::text = %s", i+1, f.kind, f.exact, star))
 			if r.hasParam(i) {
 				fits = append(fits, fmt.Sprintf("coalesce(%s::%s::text, %s) = %[3]s", value, f.exact, star))
@@ -259,7 +262,8 @@ func (r *row) sql() string {
 		switch {
 		case !c.changes:
 		case f.identity:
-			exists += fmt.Sprintf(" * CASE WHEN %s THEN 1 ELSE ('%s%d:' || t.%s)::int END", same, identityMark, i, f.name)
+			exists += fmt.Sprintf(" * CASE WHEN %s THEN 1 ELSE ('%s%d:' || t.%s)::int END",
+				same, identityMark, i, f.name)
 		case same != "":
 			changes = append(changes, fmt.Sprintf("%s = CASE WHEN %s THEN t.%[1]s ELSE %[3]s END", f.name, same, value))
 			conflicts, unchanged = append(conflicts, f.name+" = "+value), append(unchanged, same)
@@ -284,8 +288,9 @@ func (r *row) sql() string {
 	return fmt.Sprintf(`WITH %[9]sadded AS (INSERT INTO %[1]s AS t (%s) OVERRIDING SYSTEM VALUE SELECT %s
 WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) %[10]s END
 ON CONFLICT (%[7]s) DO %s%[11]s)
-`, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists, t.where(), strings.Join(keys, ", "), onConflict,
-		with, absent, r.returning()) + r.outcome(broken, append(steps, "added"), unchanged)
+`, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists,
+		t.where(), strings.Join(keys, ", "), onConflict, with, absent, r.returning()) +
+		r.outcome(broken, append(steps, "added"), unchanged)
 }
 
 // updates returns the CTEs that update an existing row, and their names. renewals holds the assignments for an expired
@@ -294,7 +299,8 @@ func (r *row) updates(changes, renewals []string) (names []string, with string) 
 	update := func(name string, assignments []string, end string) {
 		if assignments != nil {
 			names = append(names, name)
-			with += name + " AS (UPDATE " + r.table.path + " t SET " + strings.Join(assignments, ", ") + r.table.where() + end + "),\n"
+			with += name + " AS (UPDATE " + r.table.path + " t SET " + strings.Join(assignments, ", ") +
+				r.table.where() + end + "),\n"
 		}
 	}
 	if r.renews() {
