@@ -92,7 +92,9 @@ func (h *Handshake) admit(proofs []byte) ([]byte, *Refusal) {
 
 // admitted checks the dialled node's proof.
 func (h *Handshake) admitted(proof []byte) *Refusal {
-	known := slices.ContainsFunc(h.keys(), func(key Key) bool { return hmac.Equal(proof, h.sign(key[:], "dialled key")) })
+	known := slices.ContainsFunc(h.keys(), func(key Key) bool {
+		return hmac.Equal(proof, h.sign(key[:], "dialled key"))
+	})
 	if !known && h.demandsKey() {
 		return noCommonKey("dialling", "dialled")
 	}
