@@ -120,7 +120,8 @@ func (g *group) vitalDue(now raft.Time) bool {
 func (g *group) defersApply(in *raft.Input) bool {
 	d := g.driver
 	opt := &d.host.opt.Raft
-	streams := in.Kind == raft.InSaved || in.Kind == raft.InApplied || in.Kind == raft.InReceive && (in.Receive.Kind == raft.MsgAppend || in.Receive.Kind == raft.MsgHeartbeat)
+	streams := in.Kind == raft.InSaved || in.Kind == raft.InApplied ||
+		in.Kind == raft.InReceive && (in.Receive.Kind == raft.MsgAppend || in.Receive.Kind == raft.MsgHeartbeat)
 	for i := range in.Receive.Entries {
 		g.arrived += len(in.Receive.Entries[i].Data)
 	}

@@ -30,7 +30,8 @@ const (
 // if disk space is low.
 func (h *Host) Submit(id raft.Group, p raft.Proposal, effect func(data []byte) Effect) bool {
 	g := h.find(id)
-	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect, 0}), 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
+	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect, 0}), 1,
+		&h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
 }
 
 // submitted is a proposal made through Submit.
@@ -67,7 +68,8 @@ func (g *group) propose(p raft.Proposal, frees bool) {
 
 // refuse fails a proposal without passing it to the Raft machine.
 func (g *group) refuse(id uint64, why raft.Reason) {
-	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
+	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted,
+		Why: why, Leader: g.view.Leader, Node: g.view.Node})
 }
 
 // shortCommandBytes is the total size up to which a message's commands may use part of the disk's reserve, whatever
@@ -144,7 +146,9 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 	if !ok {
 		return bytes <= shortCommandBytes
 	}
-	return slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.Command && judge.Effect(e.Data) == Empties })
+	return slices.ContainsFunc(m.Entries, func(e raft.Entry) bool {
+		return e.Kind == raft.Command && judge.Effect(e.Data) == Empties
+	})
 }
 
 // tellRoom sends the allowance to the driver, if it has changed.
@@ -152,7 +156,8 @@ func (a *logActor) tellRoom() {
 	// While more than this is left, the exact amount can wait, because each flush also carries an allowance.
 	const plenty = 1 << 30
 	old := a.allowed
-	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
+	if now := a.allow(); now.waits != old.waits || now.full != old.full ||
+		min(now.last, plenty) != min(old.last, plenty) ||
 		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent || now.earned != old.earned {
 		a.host.driver.tell(now)
 	}

@@ -76,7 +76,8 @@ func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 		}
 	}
 	r.truncate(len(r.all) - 1)
-	if len(r.all) == 0 || !h.driver.admit(r, len(r.all), &h.driver.peers, h.opt.Limits.Messages, h.driver.ref.TellHere) {
+	if len(r.all) == 0 ||
+		!h.driver.admit(r, len(r.all), &h.driver.peers, h.opt.Limits.Messages, h.driver.ref.TellHere) {
 		r.free()
 	}
 }

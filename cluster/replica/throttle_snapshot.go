@@ -131,7 +131,8 @@ func (a *logActor) allow() allowance {
 	if work := a.host.cutBytes.Swap(0); long && !stops {
 		earned += work / snapshotBytesPerWrite
 	}
-	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last, waits: long && !stuck && !full, full: full}
+	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last,
+		waits: long && !stuck && !full, full: full}
 	a.allowed.urgent, a.allowed.earned = r.Urgent, earned
 	return a.allowed
 }

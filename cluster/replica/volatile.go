@@ -60,7 +60,8 @@ func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory 
 	d := newDriver(h)
 	h.driver, d.room = d, boundless
 	h.log = actor.Spawn(sys, "log", h.opt.Limits.logMailbox(), actor.Receiver[logMessage](noLog{h}))
-	h.snaps = actor.Spawn(sys, "streamer", h.mostGroups()*h.opt.Limits.SnapTasks, actor.Receiver[snapMessage](newStreamer(v)))
+	h.snaps = actor.Spawn(sys, "streamer", h.mostGroups()*h.opt.Limits.SnapTasks,
+		actor.Receiver[snapMessage](newStreamer(v)))
 	d.ref = actor.Spawn(sys, "replicas", h.opt.Limits.mailbox(h.mostGroups()), actor.Receiver[message](d))
 	d.ref.Tell(tick{})
 	return h

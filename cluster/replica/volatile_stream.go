@@ -101,7 +101,9 @@ func (s *streamer) do(t *snapTask) {
 	}
 	switch {
 	case t.kind == snapSend && ref.Sum == s.out.number:
-		s.out.waiting = append(slices.DeleteFunc(s.out.waiting, func(w *snapTask) bool { return w.order.Chunk == t.order.Chunk }), t)
+		s.out.waiting = append(slices.DeleteFunc(s.out.waiting, func(w *snapTask) bool {
+			return w.order.Chunk == t.order.Chunk
+		}), t)
 		s.send()
 	case t.kind == snapStore:
 		s.store(in, t)
