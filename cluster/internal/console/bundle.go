@@ -74,7 +74,8 @@ func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient)
 	}
 	defer h.bundles.Unlock()
 	w.Header().Set("Content-Type", "application/zip")
-	w.Header().Set("Content-Disposition", `attachment; filename="`+time.Now().UTC().Format("duva-20060102-150405.zip")+`"`)
+	w.Header().Set("Content-Disposition",
+		`attachment; filename="`+time.Now().UTC().Format("duva-20060102-150405.zip")+`"`)
 	if err := h.writeBundle(r.Context(), w); err != nil {
 		h.log.Warn("support bundle download failed", "address", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler)
@@ -267,7 +268,8 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 			return err
 		}
 	}
-	return addText(out, "go.txt", fmt.Sprintf("%s %s/%s, duva %s\n", runtime.Version(), runtime.GOOS, runtime.GOARCH, node.Version))
+	return addText(out, "go.txt",
+		fmt.Sprintf("%s %s/%s, duva %s\n", runtime.Version(), runtime.GOOS, runtime.GOARCH, node.Version))
 }
 
 // redactor hides key names and all values.
@@ -291,7 +293,8 @@ func (c *redactor) slowlog(w io.Writer, list resp.Value) {
 			continue
 		}
 		args := sliceutil.Map(e.List[3].List, func(v resp.Value) []byte { return v.Text })
-		fmt.Fprintf(w, "%d %s %dus %s\n", e.List[0].Int, time.Unix(e.List[1].Int, 0).UTC().Format(time.RFC3339), e.List[2].Int, strings.Join(c.command(args), " "))
+		fmt.Fprintf(w, "%d %s %dus %s\n", e.List[0].Int, time.Unix(e.List[1].Int, 0).UTC().Format(time.RFC3339),
+			e.List[2].Int, strings.Join(c.command(args), " "))
 	}
 }
 

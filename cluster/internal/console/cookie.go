@@ -88,7 +88,9 @@ func (s cookieCipher) remove(w http.ResponseWriter, r *http.Request) {
 
 // httpCookie returns the cookie with its attributes set, but no value.
 func httpCookie(r *http.Request) *http.Cookie {
-	return &http.Cookie{Name: cookieName(r), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil}
+	return &http.Cookie{
+		Name: cookieName(r), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
+	}
 }
 
 // cookieName returns a name that includes the port, because browsers send the same cookies to all of a host's ports.

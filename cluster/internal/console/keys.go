@@ -87,7 +87,9 @@ func (k *keyCopy) copyAcrossSlots(run runner) (errMsg string) {
 	case encoded:
 		payload = dump.Bytes
 	default:
-		return fmt.Sprintf("ERR the key has more than %d MB, which is too much for another slot: give both names the same hash tag", dumpBytes>>20)
+		return fmt.Sprintf(
+			"ERR the key has more than %d MB, which is too much for another slot: give both names the same hash tag",
+			dumpBytes>>20)
 	}
 	switch deadline {
 	case int64(-2):
@@ -185,7 +187,8 @@ func (v *localClient) delete(ctx context.Context, keys []argument) (d deletion) 
 		reply, size, err := resp.Decode(replies)
 		errMsg := reply.Err()
 		if err != nil || size == 0 {
-			errMsg, size = fmt.Sprint("UNKNOWN the key may or may not have been deleted: ", cmp.Or(lost, v.lost, err)), 0
+			errMsg, size =
+				fmt.Sprint("UNKNOWN the key may or may not have been deleted: ", cmp.Or(lost, v.lost, err)), 0
 		}
 		if replies = replies[size:]; errMsg != "" {
 			d.Failed, d.Error = d.Failed+1, cmp.Or(d.Error, errMsg)

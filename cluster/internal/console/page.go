@@ -53,5 +53,7 @@ func (h *Handler) console(m *http.ServeMux) {
 			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(padding.ReplaceAll(text, nil)))
 		})
 	}
-	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusNoContent)
+	})
 }
