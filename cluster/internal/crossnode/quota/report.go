@@ -79,7 +79,10 @@ func Parse(b []byte) (*Report, error) {
 		return nil, ErrLength
 	}
 	le := binary.LittleEndian
-	r := &Report{Limit: int64(le.Uint64(b)), Free: int64(le.Uint64(b[8:])), Floor: cache.Coldness(le.Uint64(b[16:])), Evicts: b[24]&1 != 0, Urgent: b[24]&2 != 0}
+	r := &Report{
+		Limit: int64(le.Uint64(b)), Free: int64(le.Uint64(b[8:])), Floor: cache.Coldness(le.Uint64(b[16:])),
+		Evicts: b[24]&1 != 0, Urgent: b[24]&2 != 0,
+	}
 	r.NoEviction = b[24]&4 != 0
 	r.Rows = make([]Row, 0, len(b)/rowBytes)
 	for b = b[headBytes:]; len(b) > 0; b = b[rowBytes:] {
