@@ -64,7 +64,9 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 		warning = fmt.Sprintf("the server does not load %s again, because it has taken over these keys before; to return to them, stop it and "+
 			"move %s, %s and %s away", a.name, takenFile, cfg.DBFilename, datadir.LogFiles())
 	case !cfg.AppendOnly && dumpErr == nil && !a.changed.After(dump.ModTime()):
-		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
+		warning = fmt.Sprintf(
+			"the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that",
+			cfg.DBFilename, a.name)
 	case err != nil:
 		return nil, nil, a.wrapError(a.name, err)
 	default:

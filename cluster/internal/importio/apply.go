@@ -186,7 +186,8 @@ func (m *importing) apply() error {
 			jobs, err = m.plan.Add(args, jobs[:0])
 			jobs = slices.DeleteFunc(jobs, m.forbids)
 			for i := range jobs {
-				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {
+				if name := jobs[i].Args[0]; len(name) > len("flush") &&
+					strings.EqualFold(string(name[:len("flush")]), "flush") {
 					m.flushes++
 				}
 			}
@@ -225,7 +226,9 @@ func (m *importing) replied(job *laneJob, errText string) {
 	case job.checks && errText == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
 		key := args[len(args)-1]
-		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it", key)
+		m.obstacle = fmt.Errorf(
+			"the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it",
+			key)
 	case job.checks:
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", errText)
 	case m.skips != nil && m.skips.handleReply(command, errText):
@@ -256,7 +259,8 @@ func (m *importing) applied() int64 {
 	return m.appliedLocked()
 }
 
-var errLate = errors.New("this server has not caught up in time: see stream_behind_bytes in IMPORT STATUS, or let the writes wait longer")
+var errLate = errors.New(
+	"this server has not caught up in time: see stream_behind_bytes in IMPORT STATUS, or let the writes wait longer")
 
 // await waits until done returns true. until is the deadline, or zero for none. Only one goroutine may wait at a time.
 func (m *importing) await(until time.Time, done func() bool) error {

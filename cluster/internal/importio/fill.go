@@ -114,7 +114,8 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 	limit := float64(m.srv.Node.Config().MaxMemory) / (1 << 20)
 	need := "the nodes need a higher maxmemory"
 	if limit > 0 && here.keys.All > 0 && here.keys.All < keys {
-		need = fmt.Sprintf("each node needs a maxmemory of about %.0fmb", margin*limit*float64(keys)/float64(here.keys.All))
+		need = fmt.Sprintf("each node needs a maxmemory of about %.0fmb",
+			margin*limit*float64(keys)/float64(here.keys.All))
 	}
 	if full {
 		return fmt.Sprintf("memory has run out after %d of %d keys, and %s", here.keys.All, keys, need), nil

@@ -291,8 +291,9 @@ func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, 
 	}
 	facts := importer.Facts(string(info.Text))
 	if m.isOtherFeed(facts) {
-		return 0, keys, errors.New("another node has answered than the one that sends the writes, or it has restarted: " +
-			"import from the address of one node, not that of a load balancer")
+		return 0, keys, errors.New(
+			"another node has answered than the one that sends the writes, or it has restarted: " +
+				"import from the address of one node, not that of a load balancer")
 	}
 	keys.Add(facts)
 	offset, _, err = importer.Position(string(info.Text))

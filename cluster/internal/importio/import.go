@@ -197,13 +197,16 @@ func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 }
 
 // newImport creates the server's next import. It fails if another one is in progress.
-func (s *Server) newImport(source importer.Source, server *outbound.RedisServer, state importState) (*importing, error) {
+func (s *Server) newImport(
+	source importer.Source, server *outbound.RedisServer, state importState,
+) (*importing, error) {
 	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
-	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(),
-		Layout: s.Node.Layout().First(), Live: state == importReceives,
+	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(),
+		AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout().First(), Live: state == importReceives,
 		Origins: originkeys.New(s.Node.Config().Origins), SkipUnknown: losses.Skip}
-	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.Node.Commands(), target),
-		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
+	m := &importing{srv: s, source: source, server: server, target: target,
+		plan: importer.NewPlan(s.Node.Commands(), target), state: state,
+		moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	m.plan.Losses = losses
 	m.running, m.cancel = context.WithCancel(s.Running)
 	if last := s.last.Load(); last != nil && !last.ended() || !s.last.CompareAndSwap(last, m) {
@@ -389,5 +392,6 @@ func (m *importing) status() string {
 	if m.state == importFinished {
 		text += fmt.Sprintf("keys:%d\r\npaused_ms:%d\r\n", m.result.keys, m.result.paused.Milliseconds())
 	}
-	return text + fmt.Sprintf("keys_to_copy_at_the_end:%d\r\nnot_supported:%s\r\nlast_refusal:%s\r\n", m.plan.Count(), m.plan.Left(), m.plan.LastError())
+	return text + fmt.Sprintf("keys_to_copy_at_the_end:%d\r\nnot_supported:%s\r\nlast_refusal:%s\r\n",
+		m.plan.Count(), m.plan.Left(), m.plan.LastError())
 }

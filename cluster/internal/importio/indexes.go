@@ -90,7 +90,9 @@ var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not
 // It relies only on what all versions of the module data have in common: strings end with a zero byte, an index's flags
 // follow its name, and every alias is stored as a string. To find out which strings are aliases, it asks the source.
 // See IndexFlags in RediSearch's src/spec.h, and IndexSpec_RdbSave.
-func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
+func extras(
+	c *outbound.RedisConn, indexes []string, data []rdb.ModuleField,
+) (aliases map[string][]string, lost []string) {
 	aliases = map[string][]string{}
 	const hasSynonyms, isTemporary = 0x100, 0x200
 	asked := map[string]bool{}
@@ -132,10 +134,15 @@ func listIndexes(c *outbound.RedisConn) (names []string, err error) {
 // not support, because an error is better than an index that matches different keys.
 func definition(name string, info resp.Value) [][]byte {
 	rule := infoField(info, "index_definition")
-	words := append([]string{"FT.CREATE", name, "ON", string(infoField(rule, "key_type").Text)}, counted("PREFIX", infoField(rule, "prefixes"))...)
+	words := append([]string{"FT.CREATE", name, "ON", string(infoField(rule, "key_type").Text)},
+		counted("PREFIX", infoField(rule, "prefixes"))...)
 	for _, option := range []struct{ fact, word, usual string }{
-		{"filter", "FILTER", ""}, {"default_language", "LANGUAGE", "english"}, {"language_field", "LANGUAGE_FIELD", "__language"},
-		{"default_score", "SCORE", "1"}, {"score_field", "SCORE_FIELD", "__score"}, {"payload_field", "PAYLOAD_FIELD", "__payload"},
+		{"filter", "FILTER", ""},
+		{"default_language", "LANGUAGE", "english"},
+		{"language_field", "LANGUAGE_FIELD", "__language"},
+		{"default_score", "SCORE", "1"},
+		{"score_field", "SCORE_FIELD", "__score"},
+		{"payload_field", "PAYLOAD_FIELD", "__payload"},
 	} {
 		if value := wordOf(infoField(rule, option.fact)); value != "" && value != option.usual {
 			words = append(words, option.word, value)
@@ -155,7 +162,8 @@ func fieldDefinition(field resp.Value) []string {
 	value := func(name string) string { return wordOf(infoField(field, name)) }
 	words := []string{value("identifier"), "AS", value("attribute"), value("type")}
 	if value("type") == "VECTOR" { // the other parameters tune a graph index, which this server does not use
-		return append(words, value("algorithm"), "6", "TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
+		return append(words, value("algorithm"), "6",
+			"TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
 	}
 	for rest := field.List[min(6, len(field.List)):]; len(rest) > 0; rest = rest[1:] {
 		switch word := wordOf(rest[0]); {

@@ -71,7 +71,8 @@ const (
 // asDump converts the result of readText to the form that readDump returns. A key whose type has changed is treated as
 // missing, because the command that changed it is in the stream. The error for that case varies between Redis versions.
 func asDump(found origin.Found, err error) (origin.Found, error) {
-	if r, ok := errors.AsType[origin.Refused](err); ok && (strings.HasPrefix(r.Reason, "WRONGTYPE") || r.Reason == "Existing key has wrong Redis type") {
+	if r, ok := errors.AsType[origin.Refused](err); ok &&
+		(strings.HasPrefix(r.Reason, "WRONGTYPE") || r.Reason == "Existing key has wrong Redis type") {
 		return origin.Found{}, nil
 	}
 	if found.Exists {

@@ -24,7 +24,9 @@ type Restored struct {
 
 // Restore writes the keys in a dump, and returns their counts. It changes nothing until the entire dump has been
 // received and checked. If a restore with Refuse then fails to write all keys, it deletes the ones that it created.
-func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may node.Rights) (done Restored, err error) {
+func (s *Server) Restore(
+	ctx context.Context, dump io.Reader, how Existing, may node.Rights,
+) (done Restored, err error) {
 	file, err := NewTempFile(s.Node.Config().Dir)
 	if err != nil {
 		return done, err
@@ -84,7 +86,8 @@ func (c unpunctuated) Error() string { return strings.TrimSuffix(c.error.Error()
 func (c unpunctuated) Unwrap() error { return c.error }
 
 func (s *Server) newRestore(how Existing) (*importing, error) {
-	m, err := s.newImport(importer.Source{Replace: how == Replace}, &outbound.RedisServer{Address: "a backup"}, importChecks)
+	m, err := s.newImport(
+		importer.Source{Replace: how == Replace}, &outbound.RedisServer{Address: "a backup"}, importChecks)
 	if err == nil && how == Skip {
 		m.skips = new(skipping)
 	}

@@ -29,7 +29,8 @@ type skipping struct {
 // already exists.
 func (s *skipping) handleReply(command []byte, errText string) bool {
 	if errText != "" {
-		return strings.HasPrefix(errText, "BUSYKEY ") || errText == string(indexset.ErrExists) || libraryExists.MatchString(errText)
+		return strings.HasPrefix(errText, "BUSYKEY ") || errText == string(indexset.ErrExists) ||
+			libraryExists.MatchString(errText)
 	}
 	var room [5][]byte
 	args, _, _ := resp.CutCommand(room[:0], command)

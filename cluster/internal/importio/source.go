@@ -80,7 +80,8 @@ func (c *sourceConn) psync(id string, offset int64, valkey9 bool) error {
 	if _, err := c.Ask("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "duva"); err != nil {
 		return err
 	}
-	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)), time.Now().Add(outbound.ConnectTime)); err != nil {
+	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)),
+		time.Now().Add(outbound.ConnectTime)); err != nil {
 		return err
 	}
 	return c.await()

@@ -86,7 +86,9 @@ type stagedKey struct {
 // createStaged creates a large container, and records the outcome as if it were a single RESTORE. If it declines, the
 // caller must create the container with RESTORE.
 func (m *importing) createStaged(p *importer.Pieces) (declined bool, err error) {
-	restore := [][]byte{[]byte("RESTORE"), p.Item.Key, strconv.AppendInt(nil, p.Item.Deadline, 10), nil, []byte("ABSTTL")}
+	restore := [][]byte{
+		[]byte("RESTORE"), p.Item.Key, strconv.AppendInt(nil, p.Item.Deadline, 10), nil, []byte("ABSTTL"),
+	}
 	if m.written(p.Item.DB, restore) {
 		return false, nil
 	}

@@ -90,7 +90,8 @@ func (m *importing) checkComplete(source importer.Count) error {
 	left, before := m.plan.Left(), m.before
 	m.mu.Unlock()
 	if left != "" {
-		return fmt.Errorf("this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
+		return fmt.Errorf(
+			"this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
 	}
 	now, err := m.askTargetStats()
 	if err != nil {
