@@ -41,7 +41,8 @@ type Definition struct {
 func Define(args [][]byte) (*Definition, error) {
 	switch size := resp.CommandLen(args); {
 	case size > MaxDefinitionBytes:
-		return nil, Refusal(fmt.Sprintf("ERR the definition of the index has %d bytes; the limit is %d", size, MaxDefinitionBytes))
+		return nil, Refusal(fmt.Sprintf("ERR the definition of the index has %d bytes; the limit is %d",
+			size, MaxDefinitionBytes))
 	case len(args) < 2 || len(args[1]) == 0:
 		return nil, Refusal("ERR an index needs a name")
 	}
@@ -81,7 +82,9 @@ func (s *Set) Indexes() (all []*cache.Index) {
 }
 
 func (s *Set) find(name string) (at int, found bool) {
-	return slices.BinarySearchFunc(s.All(), name, func(d *Definition, name string) int { return strings.Compare(d.Name(), name) })
+	return slices.BinarySearchFunc(s.All(), name, func(d *Definition, name string) int {
+		return strings.Compare(d.Name(), name)
+	})
 }
 
 // Get returns the definition with the given name, or nil.
@@ -110,9 +113,12 @@ func (s *Set) With(d *Definition) (_ *Set, err error) {
 	case found:
 		return nil, ErrExists
 	case len(s.All()) >= MaxIndexes:
-		return nil, Refusal(fmt.Sprintf("ERR there are %d indexes, which is the limit: drop one with FT.DROPINDEX", MaxIndexes))
+		return nil, Refusal(fmt.Sprintf(
+			"ERR there are %d indexes, which is the limit: drop one with FT.DROPINDEX", MaxIndexes))
 	case size > MaxBytes:
-		return nil, Refusal(fmt.Sprintf("ERR the definitions of all indexes would have %d bytes; the limit is %d: drop one with FT.DROPINDEX", size, MaxBytes))
+		return nil, Refusal(fmt.Sprintf(
+			"ERR the definitions of all indexes would have %d bytes; the limit is %d: drop one with FT.DROPINDEX",
+			size, MaxBytes))
 	}
 	return &Set{slices.Concat(s.All()[:at], []*Definition{d}, s.All()[at:])}, nil
 }
