@@ -211,7 +211,8 @@ func (r *Readiness) uncopied(f *Facts) string {
 	for _, g := range f.Shown.Groups() {
 		have, wanted := f.Members(g), 1
 		if g != groups.Meta {
-			wanted = sliceutil.Count(f.Shown.Shards[groups.Shard(g)].Want, func(w topology.Want) bool { return w.Voter })
+			wanted = sliceutil.Count(f.Shown.Shards[groups.Shard(g)].Want,
+				func(w topology.Want) bool { return w.Voter })
 		}
 		if sliceutil.Count(have, f.isLiveVoter) < max(wanted, groups.Voters(have)) || !f.Settled(g) {
 			return placement.Name(g) + " does not have all its copies yet"
