@@ -56,7 +56,8 @@ func Mismatch(own, fixed string) error {
 		cluster = "without a list"
 	}
 	return fmt.Errorf("this server has spread-keys %q, but the cluster has divided its keys %s, so the server would "+
-		"miss some: start it without the setting. To change the list, restore a backup into a new cluster", own, cluster)
+		"miss some: start it without the setting. To change the list, restore a backup into a new cluster",
+		own, cluster)
 }
 
 // Founder is one of the servers that form a cluster.
