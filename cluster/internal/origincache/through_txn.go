@@ -134,7 +134,9 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 // collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a shard split could
 // otherwise separate them. A call that treats each key independently is exempt, because after a split the session can
 // divide it among the shards.
-func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (errMsg string) {
+func (t *writeTxn) collect(
+	table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool,
+) (errMsg string) {
 	name := cfg.Pattern
 	t.places, t.copyTTLs = map[string]int{}, map[cache.Millis]bool{}
 	length, messages, searched := 0, 0, false
