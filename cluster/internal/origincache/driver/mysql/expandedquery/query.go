@@ -118,7 +118,10 @@ func (s *scope) query(p phrase) source {
 	branches := p.split(setOperators...)
 	q := s.branch(branches[0])
 	for _, branch := range branches[1:] {
-		q = source{Query: autodepends.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query), columns: q.columns}
+		q = source{
+			Query:   autodepends.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query),
+			columns: q.columns,
+		}
 	}
 	q.Sealed = q.Sealed || p.has(limits...) || p.contains(func(i item) bool { return i.is("over", "rownum") })
 	return q
