@@ -90,7 +90,8 @@ func (p *database) order() []int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	slow := func(i int) bool { return p.timedOut[p.target.Hosts[i]] }
-	return append(slices.DeleteFunc(slices.Clone(all), slow), slices.DeleteFunc(all, func(i int) bool { return !slow(i) })...)
+	return append(slices.DeleteFunc(slices.Clone(all), slow),
+		slices.DeleteFunc(all, func(i int) bool { return !slow(i) })...)
 }
 
 // hostErrors is the error from dial. It holds the failure of each host that was tried.
@@ -227,7 +228,9 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 // connect opens a socket to e. With TLS, binding is the hash of the server's certificate, for channel binding.
 func (p *database) connect(ctx context.Context, e endpoint, secure bool) (nc net.Conn, binding []byte, err error) {
 	keep := p.target.KeepAlive
-	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: !keep.Off, Idle: keep.Idle, Interval: keep.Interval, Count: keep.Count}}
+	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
+		Enable: !keep.Off, Idle: keep.Idle, Interval: keep.Interval, Count: keep.Count,
+	}}
 	if keep.Off {
 		d.KeepAlive = -1
 	}

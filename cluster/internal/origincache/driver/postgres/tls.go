@@ -53,7 +53,8 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 	case err != nil:
 		return nil, nil, tlsModeError{err}
 	case p.target.CertificateMode == "require" && !presented:
-		return nil, nil, errors.New("sslcertmode=require needs a certificate of the client, and a server that asks for it")
+		return nil, nil, errors.New(
+			"sslcertmode=require needs a certificate of the client, and a server that asks for it")
 	}
 	return t, pgwire.CertificateHash(t.ConnectionState().PeerCertificates[0]), nil
 }
