@@ -55,7 +55,10 @@ type scope struct {
 // Analyze translates the tree.
 func (t Tree) Analyze(schema *Schema, names *Names) autodepends.Analysis {
 	top := &scope{translation: &translation{Schema: schema, Names: names, reached: map[*value]bool{}}}
-	a := autodepends.Analysis{Query: top.subquery(t.query), Unfollowed: append(names.brokenPromises(), names.Unfollowed...)}
+	a := autodepends.Analysis{
+		Query:      top.subquery(t.query),
+		Unfollowed: append(names.brokenPromises(), names.Unfollowed...),
+	}
 	if top.failed || top.overlooks(t.query) {
 		a.Query, a.TranslateErr = autodepends.Opaque(), errUntranslatable
 	}
