@@ -64,7 +64,8 @@ func (c *conn) List(_ *driver.Origin, glob string, after []byte,
 	if after == nil {
 		after = []byte("0")
 	}
-	c.Out = resp.AppendCommand(c.Out[:0], []byte("SCAN"), after, []byte("MATCH"), []byte(glob), []byte("COUNT"), []byte("1000"))
+	c.Out = resp.AppendCommand(c.Out[:0],
+		[]byte("SCAN"), after, []byte("MATCH"), []byte(glob), []byte("COUNT"), []byte("1000"))
 	if err := c.Send(c.Out, deadline); err != nil {
 		return nil, nil, err
 	}
@@ -94,7 +95,10 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		return origin.ErrClosed
 	}
 	prefix, _, _ := strings.Cut(o.Settings.Pattern, "*")
-	for _, command := range [][]string{{"HELLO", "3"}, {"CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix}} {
+	for _, command := range [][]string{
+		{"HELLO", "3"},
+		{"CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix},
+	} {
 		if _, err := c.Ask(command...); err != nil {
 			return err
 		}
