@@ -175,7 +175,8 @@ func (c *RedisConn) Ping(deadline time.Time) error {
 		return err
 	}
 	v, err := c.replyWithin(maxAdminReplyBytes)
-	if code, _, _ := strings.Cut(v.Err(), " "); err == nil && (code == "LOADING" || code == "MASTERDOWN" || code == "BUSY") {
+	if code, _, _ := strings.Cut(v.Err(), " "); err == nil &&
+		(code == "LOADING" || code == "MASTERDOWN" || code == "BUSY") {
 		err = errors.New(v.Err())
 	}
 	return err
@@ -231,7 +232,8 @@ const maxRedisTTL = int64(1<<63-1) / int64(time.Millisecond)
 // LOADING or NOAUTH.
 func RedisError(text string) error {
 	switch code, _, _ := strings.Cut(text, " "); code {
-	case "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOAUTH", "MISCONF", "OOM", "READONLY", "NOREPLICAS":
+	case "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY",
+		"NOAUTH", "MISCONF", "OOM", "READONLY", "NOREPLICAS":
 		return errors.New(text)
 	}
 	return origin.Refused{Reason: text}
