@@ -65,7 +65,8 @@ func (s *Session) Run(v *view.View, args [][]byte, out *resp.Reply) {
 	case len(args) < c.words:
 		out.Error("ERR wrong number of arguments for '" + r.name + "' command")
 	case s.subscribedInRESP2() && !c.subscriber:
-		out.Error("ERR Can't execute '" + r.name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
+		out.Error("ERR Can't execute '" + r.name +
+			"': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
 	default:
 		c.run(s, r)
 	}
@@ -162,7 +163,9 @@ func (s *Session) client(r *request) {
 	case is("setinfo", 4): // ignored, because no command on this port shows the library info
 		r.out.OK()
 	default:
-		r.out.Error(fmt.Sprintf("ERR unknown subcommand '%.128s'. The sentinel-port has CLIENT ID, GETNAME, SETNAME and SETINFO.", r.args[1]))
+		r.out.Error(fmt.Sprintf(
+			"ERR unknown subcommand '%.128s'. The sentinel-port has CLIENT ID, GETNAME, SETNAME and SETINFO.",
+			r.args[1]))
 	}
 }
 
@@ -177,7 +180,8 @@ func (s *Session) info(r *request) {
 		{"Sentinel", r.SentinelInfo()},
 	} {
 		selects := func(arg []byte) bool {
-			return slices.Contains([]string{strings.ToLower(section.name), "default", "all", "everything"}, strings.ToLower(string(arg)))
+			return slices.Contains([]string{strings.ToLower(section.name), "default", "all", "everything"},
+				strings.ToLower(string(arg)))
 		}
 		if len(r.args) > 1 && !slices.ContainsFunc(r.args[1:], selects) {
 			continue
@@ -221,7 +225,8 @@ func (s *Session) subscribe(list *[]string, r *request) {
 		name := string(arg)
 		if !slices.Contains(*list, name) {
 			if s.subscriptions() == maxSubscriptions {
-				r.out.Error(fmt.Sprintf("ERR a connection to the sentinel-port may have %d subscriptions", maxSubscriptions))
+				r.out.Error(fmt.Sprintf("ERR a connection to the sentinel-port may have %d subscriptions",
+					maxSubscriptions))
 				return
 			}
 			*list = append(*list, name)
