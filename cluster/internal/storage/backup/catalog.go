@@ -75,13 +75,15 @@ func (c Catalog) Newest() (file string, err error) {
 	case len(c.complete) == 0 && len(c.strays) == 0:
 		return "", nil
 	case len(c.complete) == 0:
-		return "", fmt.Errorf("no backup has both its RDB file and its manifest, but there is %.200s: %s, or move it away",
+		return "", fmt.Errorf(
+			"no backup has both its RDB file and its manifest, but there is %.200s: %s, or move it away",
 			c.strays[0], choose)
 	}
 	owner := c.lastOwner()
 	file, rival := c.Of(owner)[0].Data(), c.Rival(owner)
 	if rival != "" {
-		return "", fmt.Errorf("%s and %s are from two clusters or servers that ran at the same time: %s", file, rival, choose)
+		return "", fmt.Errorf("%s and %s are from two clusters or servers that ran at the same time: %s",
+			file, rival, choose)
 	}
 	return file, nil
 }

@@ -26,7 +26,10 @@ func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	for {
 		file, err := c.Newest()
 		if err != nil || file == "" {
-			return Choice{Manifest: empty, Doubt: cmp.Or(empty.doubt(empty.BeforeLoss), empty.lostSuccessor(strays))}, err
+			return Choice{
+				Manifest: empty,
+				Doubt:    cmp.Or(empty.doubt(empty.BeforeLoss), empty.lostSuccessor(strays)),
+			}, err
 		}
 		name, _ := ParseName(file)
 		m, err := read(name)
