@@ -156,7 +156,8 @@ func (k *Keeper) refresh(ctx context.Context) error {
 
 func (k *Keeper) report(err error) {
 	s := findings.Backups{
-		File: k.last.File, Keys: k.last.Keys, Bytes: k.last.Bytes, Took: time.Duration(k.last.Millis) * time.Millisecond,
+		File: k.last.File, Keys: k.last.Keys, Bytes: k.last.Bytes,
+		Took:       time.Duration(k.last.Millis) * time.Millisecond,
 		BeforeLoss: k.last.BeforeLoss.File, Rival: k.catalog.Rival(k.owner), Failures: k.status.Failures,
 	}
 	if s.File != "" {
