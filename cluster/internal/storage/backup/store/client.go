@@ -37,7 +37,9 @@ type client struct {
 }
 
 func newClient(bucket url.URL, settings config.S3, timeouts Timeouts) (*client, error) {
-	t := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: timeouts.Stall / 4}
+	t := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: timeouts.Stall / 4,
+	}
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		nc, err := (&net.Dialer{Timeout: timeouts.Stall}).DialContext(ctx, network, address)
 		if err != nil {
