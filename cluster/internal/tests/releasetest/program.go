@@ -32,7 +32,8 @@ func Program(t testing.TB, commit string) string {
 	run := func(args ...string) string {
 		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
 		require.NoError(t, err,
-			"%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.", args, out, commit)
+			"%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.",
+			args, out, commit)
 		return strings.TrimSpace(string(out))
 	}
 	archive := filepath.Join(sources, "sources.tar")
