@@ -30,7 +30,8 @@ func freeBytes() (bytes int64) {
 
 // bootID returns the boot counter from the Windows registry, or zeros if it is unavailable.
 func bootID() (id [16]byte) {
-	path, _ := syscall.UTF16PtrFromString(`SYSTEM\CurrentControlSet\Control\Session Manager\Memory Management\PrefetchParameters`)
+	path, _ := syscall.UTF16PtrFromString(
+		`SYSTEM\CurrentControlSet\Control\Session Manager\Memory Management\PrefetchParameters`)
 	name, _ := syscall.UTF16PtrFromString("BootId")
 	var key syscall.Handle
 	if syscall.RegOpenKeyEx(syscall.HKEY_LOCAL_MACHINE, path, 0, syscall.KEY_QUERY_VALUE, &key) != nil {
