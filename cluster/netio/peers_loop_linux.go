@@ -48,7 +48,8 @@ func (in *incoming) visit(raw syscall.RawConn, input *peer.Input) (err error) {
 // mayVisit reports whether a loop should read the connection.
 func (in *incoming) mayVisit(input *peer.Input) bool {
 	s := in.peers.server.Load()
-	return in.purpose == peer.Data && s != nil && !s.stopping.Load() && !in.ending.Load() && input.Awaited() <= loopedFrame
+	return in.purpose == peer.Data && s != nil && !s.stopping.Load() && !in.ending.Load() &&
+		input.Awaited() <= loopedFrame
 }
 
 // invite passes a connection to the loop. It returns false if the loop has ended.
@@ -67,7 +68,8 @@ func (l *loop) invite(g *guest) bool {
 func (l *loop) host(g *guest) {
 	l.grow(g.fd)
 	l.guests[g.fd] = g
-	if syscall.EpollCtl(l.poll, syscall.EPOLL_CTL_ADD, g.fd, &syscall.EpollEvent{Events: edges, Fd: int32(g.fd)}) != nil {
+	if syscall.EpollCtl(l.poll, syscall.EPOLL_CTL_ADD, g.fd,
+		&syscall.EpollEvent{Events: edges, Fd: int32(g.fd)}) != nil {
 		l.dismiss(g, nil)
 	}
 }

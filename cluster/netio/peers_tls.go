@@ -72,7 +72,8 @@ func (m *material) verifyNode(chain []*x509.Certificate) error {
 		return errors.New("the other node has no certificate")
 	}
 	if err := outbound.VerifyServer(chain, m.clients); err != nil {
-		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by a CA in tls-ca-cert-file: %w", err)
+		return fmt.Errorf(
+			"the certificate of a node must be valid for servers, and signed by a CA in tls-ca-cert-file: %w", err)
 	}
 	return nil
 }
@@ -87,7 +88,9 @@ func (m *material) verifyOwn() error {
 }
 
 // dial opens a connection and completes the handshake, with or without TLS.
-func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net.Conn, *peer.Input, peer.Identity, error) {
+func (p *Peers) dial(
+	ctx context.Context, address string, opt peer.Options,
+) (net.Conn, *peer.Input, peer.Identity, error) {
 	opt.Door = peer.DoorOf(p.handler)
 	opt.Encrypted = p.keys != nil && (opt.Door.Encrypted || p.prefersTLS.Load())
 	conn, in, who, err := p.dialOnce(ctx, address, opt)
@@ -139,7 +142,8 @@ func (in *incoming) open(input *peer.Input) error {
 			"tls-ca-cert-file")
 	}
 	m := in.peers.keys.current()
-	in.stream = tls.Server(&begun{in.conn.(*net.TCPConn), io.MultiReader(bytes.NewReader(first[:]), in.conn)}, m.forNode())
+	in.stream = tls.Server(
+		&begun{in.conn.(*net.TCPConn), io.MultiReader(bytes.NewReader(first[:]), in.conn)}, m.forNode())
 	return nil
 }
 

@@ -199,7 +199,8 @@ func (l *replicaLink) takeAcks(input *resp.Parser) error {
 		if args == nil {
 			return err
 		}
-		if len(args) > 2 && strings.EqualFold(string(args[0]), "replconf") && strings.EqualFold(string(args[1]), "ack") {
+		if len(args) > 2 && strings.EqualFold(string(args[0]), "replconf") &&
+			strings.EqualFold(string(args[1]), "ack") {
 			offset, _ := resp.ParseInt(args[2])
 			l.reader.Acknowledge(offset)
 			outbound.Signal(l.acked)

@@ -116,7 +116,8 @@ func (s *Sentinel) enter(nc net.Conn, limit int) bool {
 		return false
 	}
 	s.lastID++
-	c := &sentinelConn{nc: nc, messages: make(chan sentinelMessage, sentinelBacklog), session: sentinel.Session{ID: s.lastID, Version: node.RedisVersion}}
+	c := &sentinelConn{nc: nc, messages: make(chan sentinelMessage, sentinelBacklog),
+		session: sentinel.Session{ID: s.lastID, Version: node.RedisVersion}}
 	s.conns[c] = struct{}{}
 	s.wg.Go(func() {
 		for message := range c.messages {
