@@ -26,7 +26,10 @@ func (c *Client) logAudit() {
 // AuditRequest writes an audit record for an HTTP request made by the client's user. status is 0 unless the request was
 // rejected or failed.
 func (c *Client) AuditRequest(path, request string, outcome auditlog.Outcome, status int) {
-	r := auditlog.Record{Kind: auditlog.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()}, Command: request}
+	r := auditlog.Record{
+		Kind:    auditlog.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()},
+		Command: request,
+	}
 	if status != 0 {
 		r.Error = strconv.Itoa(status)
 	}

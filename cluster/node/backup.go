@@ -163,7 +163,8 @@ func (s *backupStatus) writeMetrics(to *strings.Builder) {
 	}
 	b := s.state()
 	write("period_seconds", gauge, b.Every.Seconds(), "Time between two backups; 0: the server takes none")
-	write("last_success_timestamp_seconds", gauge, float64(b.Began/1000), "When the last backup began; 0: there is none")
+	write("last_success_timestamp_seconds", gauge, float64(b.Began/1000),
+		"When the last backup began; 0: there is none")
 	write("last_keys", gauge, float64(b.Keys), "Keys in the last backup")
 	write("last_size_bytes", gauge, float64(b.Bytes), "Length of the last backup")
 	write("last_duration_seconds", gauge, b.Took.Seconds(), "Time for writing and verifying the last backup")

@@ -323,7 +323,8 @@ func (j *journal) Prepare() {
 			if a == nil || freed >= bytes || len(j.evictions.items) >= items {
 				break
 			}
-			freed += a.choose(&j.evictions, cache.AllShards, n.memory.floor(), min(bytes-freed, max(chargedFrom, bytes/int64(len(n.shards)))), items)
+			freed += a.choose(&j.evictions, cache.AllShards, n.memory.floor(),
+				min(bytes-freed, max(chargedFrom, bytes/int64(len(n.shards)))), items)
 			a.measureAll()
 		}
 		return freed

@@ -139,7 +139,9 @@ func (q *quotaActor) hurry(now time.Duration) {
 // hear replaces a node's report, drops expired reports, and tells the shard actors to read the rest.
 func (q *quotaActor) hear(m heardReport, now time.Duration) {
 	before := *q.heard.Load()
-	heard := slices.DeleteFunc(slices.Clone(before), func(h heardReport) bool { return h.from == m.from || h.until <= now })
+	heard := slices.DeleteFunc(slices.Clone(before), func(h heardReport) bool {
+		return h.from == m.from || h.until <= now
+	})
 	if m.Report != nil {
 		m.until = now + reportTTL
 		heard = append(heard, m)

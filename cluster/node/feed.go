@@ -233,7 +233,8 @@ func infoLinks(w *facts, prefix string, links []feed.Link) {
 			state = "online"
 		}
 		w.add(prefix+strconv.Itoa(i),
-			fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%.0f", l.Host, l.Port, state, l.Offset, l.Silent.Seconds()))
+			fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%.0f",
+				l.Host, l.Port, state, l.Offset, l.Silent.Seconds()))
 	}
 }
 

@@ -89,7 +89,11 @@ func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 }
 
 // scriptKinds maps package script's channel kinds to ours.
-var scriptKinds = [...]channelKind{script.PlainChannels: exactChannel, script.ChannelPatterns: patterns, script.ShardChannels: shardChannel}
+var scriptKinds = [...]channelKind{
+	script.PlainChannels:   exactChannel,
+	script.ChannelPatterns: patterns,
+	script.ShardChannels:   shardChannel,
+}
 
 // Len implements script.Channels.
 func (h *channels) Len(kind script.ChannelKind) int {
