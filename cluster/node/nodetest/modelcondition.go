@@ -109,12 +109,14 @@ func (p *Private) drawConditional() []string {
 	case 2, 3:
 		args = []string{"SET", p.key(), value(), pick(p.w, "IFEQ", "IFNE"), value()}
 	case 4, 5:
-		args = append([]string{"MSETEX", "2", p.key(), value(), p.key(), p.value()}, pick(p.w, nil, []string{"NX"}, []string{"XX"})...)
+		args = append([]string{"MSETEX", "2", p.key(), value(), p.key(), p.value()},
+			pick(p.w, nil, []string{"NX"}, []string{"XX"})...)
 	default:
 		args = []string{"INCREX", p.key(), "BYINT", p.number(p.w.Rand.Int64N(7) - 3), "LBOUND", "-2", "UBOUND", "2"}
 		args = append(args, pick(p.w, nil, []string{"SATURATE"})...)
 		word, number := p.deadline()
-		return append(args, pick(p.w, nil, []string{"PERSIST"}, []string{word, number}, []string{word, number, "ENX"})...)
+		return append(args,
+			pick(p.w, nil, []string{"PERSIST"}, []string{word, number}, []string{word, number, "ENX"})...)
 	}
 	word, number := p.deadline()
 	return append(args, pick(p.w, nil, []string{"KEEPTTL"}, []string{word, number})...)
