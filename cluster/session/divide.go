@@ -296,7 +296,8 @@ const (
 func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
-		d.errText = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
+		d.errText = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) +
+			" bytes of memory: see client-output-buffer-limit"
 	} else if bounds != nil && !d.vital && d.bytes > longDivided && !bounds.Shared.Fits(dividedCopies*d.bytes) {
 		d.errText = "ERR the reply needs more memory than the machine has left: read fewer values at once"
 	} else if d.parallel == nil || len(d.reply) <= maxParallelBytes {
@@ -361,7 +362,9 @@ func partlyDone(errText string) string {
 // part looks up args in partRows, the internal commands that address a shard by number. It returns nil if there is no
 // match, the session may not run the command, or its shard number is invalid.
 func (s *Session) part(args [][]byte) *cache.Command {
-	i := slices.IndexFunc(partRows, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
+	i := slices.IndexFunc(partRows, func(row *cache.Command) bool {
+		return cache.Is(args[0], row.Name) && row.AllowsArity(len(args))
+	})
 	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {
 		return nil
 	}

@@ -22,16 +22,19 @@ func newScatterPlan(layout *cache.Layout, to *Routes, cmd *cache.Command, args [
 	case "randomkey":
 		return newRandomKey(layout, seed)
 	case "flushall", "flushdb":
-		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], layout: layout}
+		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:],
+			layout: layout}
 	case "scan":
 		return &scanPlan{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
 	case "keys":
-		return &scanPlan{layout: layout, cursor: []byte("0"), options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
+		return &scanPlan{layout: layout, cursor: []byte("0"),
+			options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
 	}
 	if cmd.Has(cache.PerKey) {
 		return newMultiKeyPlan(layout, cmd, args)
 	}
-	return &eachNode{args: args, peers: append([]string{""}, to.Peers...), lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}
+	return &eachNode{args: args, peers: append([]string{""}, to.Peers...),
+		lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}
 }
 
 const slots = 16384

@@ -37,7 +37,8 @@ func newSlotFlush(layout *cache.Layout, args [][]byte) (_ scatterPlan, errText s
 	slot, ok := cache.ParseSlot(args[2])
 	switch {
 	case len(args) > 4:
-		return nil, "ERR unknown subcommand or wrong number of arguments for '" + string(args[1]) + "'. Try CLUSTER HELP."
+		return nil, "ERR unknown subcommand or wrong number of arguments for '" + string(args[1]) +
+			"'. Try CLUSTER HELP."
 	case !ok:
 		return nil, cache.ErrSlot
 	case !cache.AllowsFlush(args[2:]):
@@ -93,7 +94,8 @@ func newSlotScanPlan(layout *cache.Layout, args [][]byte) (_ scatterPlan, errTex
 		return s, ""
 	}
 	_, position, found := bytes.Cut(args[1], []byte("}-"))
-	if _, err := strconv.ParseUint(string(position), 10, 64); err != nil || !found || !bytes.Contains(args[1], []byte("-{")) {
+	if _, err := strconv.ParseUint(string(position), 10, 64); err != nil || !found ||
+		!bytes.Contains(args[1], []byte("-{")) {
 		return nil, "ERR Invalid cursor"
 	}
 	s.slot, s.position, s.pending = layout.Slot(args[1]), position, true

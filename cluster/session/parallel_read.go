@@ -207,7 +207,8 @@ func (g *parallelRead) planValidation() {
 		}
 		keys, _ := read.cmd.CountKeys(read.args)
 		for k := range keys {
-			sh.validation, sh.readers = append(sh.validation, read.args[read.cmd.KeyAt(read.args, k)]), append(sh.readers, i)
+			sh.validation, sh.readers =
+				append(sh.validation, read.args[read.cmd.KeyAt(read.args, k)]), append(sh.readers, i)
 		}
 	}
 	g.shards = slices.DeleteFunc(g.shards, func(sh readShard) bool { return sh.readers == nil })

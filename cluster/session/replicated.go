@@ -99,7 +99,8 @@ func (s *Session) AppendForwarded(to []byte, db int, args [][]byte) []byte {
 	if db == 0 {
 		return resp.AppendCommand(to, args...)
 	}
-	return resp.AppendCommand(to, append([][]byte{[]byte(inDatabase), strconv.AppendInt(nil, int64(db), 10)}, args...)...)
+	return resp.AppendCommand(to,
+		append([][]byte{[]byte(inDatabase), strconv.AppendInt(nil, int64(db), 10)}, args...)...)
 }
 
 // unwrap strips the inDatabase prefix from a command that another node sent, and selects that database. The database

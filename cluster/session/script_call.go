@@ -165,8 +165,8 @@ func (r *Round) resetInvocations() {
 }
 
 // denialReasons maps the denial reasons of package script to those of package acl.
-var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key, script.DeniedChannel: acl.Channel,
-	script.DeniedDatabase: acl.Database}
+var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key,
+	script.DeniedChannel: acl.Channel, script.DeniedDatabase: acl.Database}
 
 // noteDenials passes the ACL denials of a finished script to its session (see TakeDenials).
 func (r *Round) noteDenials(c *call) {

@@ -87,7 +87,8 @@ func (sh *Shared) dropsIndexes(cmd *cache.Command, db int) bool {
 
 // dividesForIndexes reports whether the session divides a command that this node could otherwise run in one piece.
 func (s *Session) dividesForIndexes(cmd *cache.Command, args [][]byte) bool {
-	return s.division == nil && s.multi == nil && (s.shared.dropsIndexes(cmd, s.db) || s.shared.deletesIndexed(cmd, args))
+	return s.division == nil && s.multi == nil &&
+		(s.shared.dropsIndexes(cmd, s.db) || s.shared.deletesIndexed(cmd, args))
 }
 
 // TakeIndexFlush reports whether the transaction in an Exec round emptied database 0 on a server that may have indexes.
