@@ -81,7 +81,8 @@ func (v *View) asksForFailover(args [][]byte) bool {
 
 // refuseFailover rejects SENTINEL FAILOVER on the sentinel-port.
 func (SentinelReplies) refuseFailover(out *resp.Reply) {
-	out.Error("NOPERM the sentinel-port has no password, so it changes nothing: send SENTINEL FAILOVER to the client port")
+	out.Error(
+		"NOPERM the sentinel-port has no password, so it changes nothing: send SENTINEL FAILOVER to the client port")
 }
 
 // namedMaster returns the node to which clients should send writes, and whether writes can succeed there. If no leader
@@ -154,7 +155,8 @@ func appendAll(out *resp.Reply, list []fields) {
 
 // instance returns the fields that masters, replicas and Sentinels have in common.
 func (s SentinelReplies) instance(n *node, name, port, flags string) fields {
-	return pairs("name", name, "ip", n.host, "port", port, "runid", n.id, "flags", flags, "link-pending-commands", 0, "link-refcount", 1,
+	return pairs("name", name, "ip", n.host, "port", port, "runid", n.id, "flags", flags,
+		"link-pending-commands", 0, "link-refcount", 1,
 		"last-ping-sent", 0, "last-ok-ping-reply", 0, "last-ping-reply", 0, "down-after-milliseconds", s.TTL)
 }
 
@@ -173,9 +175,11 @@ func (s SentinelReplies) showMaster(out *resp.Reply) {
 	if !up {
 		flags = "s_down,o_down,master"
 	}
-	append(s.instance(master, s.MasterName, master.port, flags), pairs("info-refresh", 0, "role-reported", "master", "role-reported-time", 0,
-		"config-epoch", s.Replicas[s.headShard()].Term, "num-slaves", len(s.replicasOfMaster()), "num-other-sentinels", len(s.otherSentinels()),
-		"quorum", s.quorum(), "failover-timeout", s.TTL, "parallel-syncs", 1)...).appendTo(out)
+	append(s.instance(master, s.MasterName, master.port, flags),
+		pairs("info-refresh", 0, "role-reported", "master", "role-reported-time", 0,
+			"config-epoch", s.Replicas[s.headShard()].Term, "num-slaves", len(s.replicasOfMaster()),
+			"num-other-sentinels", len(s.otherSentinels()),
+			"quorum", s.quorum(), "failover-timeout", s.TTL, "parallel-syncs", 1)...).appendTo(out)
 }
 
 // showReplicas implements SENTINEL REPLICAS.
@@ -191,9 +195,11 @@ func (s SentinelReplies) replicasOfMaster() (list []fields) {
 		if !up || n.Health != Online {
 			link = "err"
 		}
-		list = append(list, append(s.instance(n, n.Client, n.port, flagsOf("slave", n)), pairs("info-refresh", 0, "role-reported", "slave",
-			"role-reported-time", 0, "master-link-down-time", 0, "master-link-status", link, "master-host", master.host, "master-port", master.port,
-			"slave-priority", 100, "slave-repl-offset", n.Offset, "replica-announced", 1)...))
+		list = append(list, append(s.instance(n, n.Client, n.port, flagsOf("slave", n)),
+			pairs("info-refresh", 0, "role-reported", "slave", "role-reported-time", 0,
+				"master-link-down-time", 0, "master-link-status", link,
+				"master-host", master.host, "master-port", master.port,
+				"slave-priority", 100, "slave-repl-offset", n.Offset, "replica-announced", 1)...))
 	}
 	return list
 }
@@ -213,7 +219,8 @@ func (s SentinelReplies) otherSentinels() (list []fields) {
 		if s.OwnPort {
 			port = strconv.Itoa(n.SentinelPort)
 		}
-		list = append(list, append(s.instance(n, n.id, port, flagsOf("sentinel", n)), pairs("last-hello-message", 0, "voted-leader", "?", "voted-leader-epoch", 0)...))
+		list = append(list, append(s.instance(n, n.id, port, flagsOf("sentinel", n)),
+			pairs("last-hello-message", 0, "voted-leader", "?", "voted-leader-epoch", 0)...))
 	}
 	return list
 }
@@ -225,6 +232,8 @@ func (s SentinelReplies) SentinelInfo() [][2]string {
 	if !up {
 		status = "odown"
 	}
-	return pairs("sentinel_masters", 1, "sentinel_tilt", 0, "sentinel_running_scripts", 0, "sentinel_scripts_queue_length", 0, "master0",
-		fmt.Sprintf("name=%s,status=%s,address=%s:%s,slaves=%d,sentinels=%d", s.MasterName, status, master.host, master.port, len(s.nodes)-1, len(s.otherSentinels())+1))
+	return pairs("sentinel_masters", 1, "sentinel_tilt", 0, "sentinel_running_scripts", 0,
+		"sentinel_scripts_queue_length", 0,
+		"master0", fmt.Sprintf("name=%s,status=%s,address=%s:%s,slaves=%d,sentinels=%d",
+			s.MasterName, status, master.host, master.port, len(s.nodes)-1, len(s.otherSentinels())+1))
 }
