@@ -92,7 +92,8 @@ func (c *Config) backupFaults() (all []Fault) {
 		add("s3-sse-kms-key-id", id, "expected a key ID, ARN or alias, in ASCII and without spaces")
 	}
 	if c.Backup.RestoreFrom != "" && c.InMemory() {
-		add("restore-from", c.Backup.RestoreFrom, "nodes with storage memory load no file: send the backup to /api/restore")
+		add("restore-from", c.Backup.RestoreFrom,
+			"nodes with storage memory load no file: send the backup to /api/restore")
 	}
 	return all
 }

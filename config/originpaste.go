@@ -29,8 +29,9 @@ func (o *Origin) translateURLs() (problems []string) {
 // These patterns match one SQL token: a string, a quoted identifier, a comment or a word. Only a word can be a
 // parameter.
 var (
-	postgresToken = regexp.MustCompile(`(?s)[eE]'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|\$\$.*?\$\$|/\*.*?\*/|--[^\n]*|[\w$]+`)
-	mysqlToken    = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|/\*.*?\*/|` +
+	postgresToken = regexp.MustCompile(
+		`(?s)[eE]'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|\$\$.*?\$\$|/\*.*?\*/|--[^\n]*|[\w$]+`)
+	mysqlToken = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|/\*.*?\*/|` +
 		`(?:#|--\s)[^\n]*|[\w$]+`)
 )
 

@@ -39,14 +39,16 @@ func PlainText(data []byte) (string, error) {
 		}
 		text = string(utf16.Decode(units))
 		if line := lineWith(text, isAppendedASCII); line > 0 {
-			return "", fmt.Errorf("it begins in UTF-16 and continues in another encoding in line %d: save it as UTF-8", line)
+			return "", fmt.Errorf(
+				"it begins in UTF-16 and continues in another encoding in line %d: save it as UTF-8", line)
 		}
 	}
 	if text = lineEnds.Replace(text); !strings.Contains(text, "\n") {
 		text = rareLineEnds.Replace(text)
 	}
 	if line := lineWith(text, func(line string) bool { return strings.Contains(line, "\x00") }); line > 0 {
-		return "", fmt.Errorf("line %d has zero bytes, as UTF-32 has, or UTF-16 without a byte order mark: save it as UTF-8", line)
+		return "", fmt.Errorf(
+			"line %d has zero bytes, as UTF-32 has, or UTF-16 without a byte order mark: save it as UTF-8", line)
 	}
 	var plain strings.Builder
 	for line := range strings.Lines(text) { // concatenated files have several marks
@@ -70,7 +72,8 @@ func utf16Order(data []byte) binary.ByteOrder {
 // In that case each character consists of two ASCII bytes, and the last one contains the newline.
 func isAppendedASCII(line string) bool {
 	last, _ := utf8.DecodeLastRuneInString(line)
-	return (last>>8 == '\n' || last&0xff == '\n') && !strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
+	return (last>>8 == '\n' || last&0xff == '\n') &&
+		!strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
 }
 
 // lineWith returns the number of the first line that satisfies the predicate, or 0.

@@ -18,7 +18,8 @@ func (c *Config) FirstFactor(servers int) int {
 // replicatedFaults checks for conflicts between the settings of a replicated server and other settings.
 func (c *Config) replicatedFaults() (all []Fault) {
 	if c.Replicated && c.givenShards && c.Shards != 1 {
-		all = append(all, Fault{Setting: "shards", Value: fmt.Sprint(c.Shards), Problem: "want no value beside replicated, because each node has all keys: remove one of the two settings"})
+		all = append(all, Fault{Setting: "shards", Value: fmt.Sprint(c.Shards),
+			Problem: "want no value beside replicated, because each node has all keys: remove one of the two settings"})
 	}
 	if name := c.SentinelMasterName; name == "" || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' }) {
 		all = append(all, Fault{Setting: "sentinel-master-name", Value: name, Problem: "want one word"})
@@ -26,9 +27,11 @@ func (c *Config) replicatedFaults() (all []Fault) {
 	switch port := fmt.Sprint(c.SentinelPort); {
 	case c.SentinelPort == 0:
 	case !c.Replicated:
-		all = append(all, Fault{Setting: "sentinel-port", Value: port, Problem: "want the setting replicated, too: only its nodes answer clients of Sentinel"})
+		all = append(all, Fault{Setting: "sentinel-port", Value: port,
+			Problem: "want the setting replicated, too: only its nodes answer clients of Sentinel"})
 	case slices.Contains([]int{c.Port, c.TLSPort, c.HTTPPort, c.PeerPort()}, c.SentinelPort):
-		all = append(all, Fault{Setting: "sentinel-port", Value: port, Problem: "want a port of its own; the port for clients answers SENTINEL without this setting"})
+		all = append(all, Fault{Setting: "sentinel-port", Value: port,
+			Problem: "want a port of its own; the port for clients answers SENTINEL without this setting"})
 	}
 	return all
 }

@@ -39,7 +39,8 @@ func (c *Config) storageFaults() (all []Fault) {
 		all = append(all, Fault{Setting: "appendonly", Value: "yes", Problem: "want no" + noFiles})
 	}
 	if len(c.Save) > 0 && (c.givenSave || c.settled != nil) {
-		all = append(all, Fault{Setting: "save", Value: join(c.Save, " ", SavePoint.String), Problem: `want ""` + noFiles})
+		all = append(all, Fault{Setting: "save", Value: join(c.Save, " ", SavePoint.String),
+			Problem: `want ""` + noFiles})
 	}
 	if c.MaxDisk != 0 {
 		all = append(all, Fault{Setting: "maxdisk", Value: fmt.Sprint(c.MaxDisk), Problem: "want 0" + noFiles})

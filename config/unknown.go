@@ -152,7 +152,8 @@ func (l *loader) unknownInEnv(a assignment) {
 		return
 	}
 	guard := misspelledGuard(a.name)
-	if strings.HasPrefix(a.name, "requirepass") || misspelledGuard(strings.TrimSuffix(a.name, "-file")) == "requirepass" {
+	if strings.HasPrefix(a.name, "requirepass") ||
+		misspelledGuard(strings.TrimSuffix(a.name, "-file")) == "requirepass" {
 		guard = "requirepass"
 	}
 	if guard == "" {
@@ -203,7 +204,8 @@ func (l *loader) refuseOtherWords() {
 
 // namesPassword reports whether the configuration has requirepass, an ACL file, or a user line for the default user.
 func (c *Config) namesPassword() bool {
-	return c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" })
+	return c.RequirePass != "" || c.ACLFile != "" ||
+		slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" })
 }
 
 // passwordVariables are the variables that set a password in Redis and Valkey images.
@@ -220,7 +222,8 @@ func (l *loader) warnOfPasswords(env []string) {
 		case variable == "DUVA_REQUIREPASS" && value == "":
 			l.warn("the server has no password, because DUVA_REQUIREPASS is empty: set it to a password")
 		case value == "":
-		case slices.Contains(passwordVariables, variable), (variable == "REDIS_ARGS" || variable == "VALKEY_EXTRA_FLAGS") && strings.Contains(value, "requirepass"):
+		case slices.Contains(passwordVariables, variable),
+			(variable == "REDIS_ARGS" || variable == "VALKEY_EXTRA_FLAGS") && strings.Contains(value, "requirepass"):
 			l.warn("the server has no password, because Duva does not read %s: set DUVA_REQUIREPASS or "+
 				"DUVA_REQUIREPASS_FILE", variable)
 		}
