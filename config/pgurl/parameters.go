@@ -26,7 +26,8 @@ var parameters = []parameter{
 	{"password", "PGPASSWORD", text(func(t *Target, v string) { t.password = v })},
 	{"passfile", "PGPASSFILE", text(func(t *Target, v string) { t.PasswordFile = v })},
 	{"require_auth", "PGREQUIREAUTH", setMethods},
-	{"channel_binding", "PGCHANNELBINDING", oneOf(func(t *Target, v string) { t.Binding = v }, "disable", "prefer", "require")},
+	{"channel_binding", "PGCHANNELBINDING", oneOf(func(t *Target, v string) { t.Binding = v },
+		"disable", "prefer", "require")},
 
 	{"application_name", "PGAPPNAME", text(func(t *Target, v string) { t.Application = v })},
 	{"fallback_application_name", "", nil},
@@ -39,7 +40,8 @@ var parameters = []parameter{
 
 	{"target_session_attrs", "PGTARGETSESSIONATTRS", oneOf(func(t *Target, v string) { t.Kind = v },
 		"any", "read-write", "read-only", "primary", "standby", "prefer-standby")},
-	{"load_balance_hosts", "PGLOADBALANCEHOSTS", oneOf(func(t *Target, v string) { t.Shuffled = v == "random" }, "disable", "random")},
+	{"load_balance_hosts", "PGLOADBALANCEHOSTS", oneOf(func(t *Target, v string) { t.Shuffled = v == "random" },
+		"disable", "random")},
 	{"connect_timeout", "PGCONNECT_TIMEOUT", number(func(t *Target, n int) { t.Timeout = seconds(n) })},
 	{"keepalives", "", number(func(t *Target, n int) { t.KeepAlive.Off = n == 0 })},
 	{"keepalives_idle", "", number(func(t *Target, n int) { t.KeepAlive.Idle = seconds(n) })},
@@ -47,16 +49,19 @@ var parameters = []parameter{
 	{"keepalives_count", "", number(func(t *Target, n int) { t.KeepAlive.Count = max(n, 0) })},
 	{"tcp_user_timeout", "", number(func(*Target, int) {})}, // the origin's timeout already limits every wait
 
-	{"sslmode", "PGSSLMODE", oneOf(func(t *Target, v string) { t.TLS = v }, "disable", "allow", "prefer", "require", "verify-ca", "verify-full")},
+	{"sslmode", "PGSSLMODE", oneOf(func(t *Target, v string) { t.TLS = v },
+		"disable", "allow", "prefer", "require", "verify-ca", "verify-full")},
 	{"requiressl", "PGREQUIRESSL", nil},
-	{"sslnegotiation", "PGSSLNEGOTIATION", oneOf(func(t *Target, v string) { t.DirectTLS = v == "direct" }, "postgres", "direct")},
+	{"sslnegotiation", "PGSSLNEGOTIATION", oneOf(func(t *Target, v string) { t.DirectTLS = v == "direct" },
+		"postgres", "direct")},
 	{"sslrootcert", "PGSSLROOTCERT", text(func(t *Target, v string) { t.Roots = v })},
 	{"sslcrl", "PGSSLCRL", text(func(t *Target, v string) { t.Revoked = v })},
 	{"sslcrldir", "PGSSLCRLDIR", text(func(t *Target, v string) { t.RevokedDir = v })},
 	{"sslcert", "PGSSLCERT", text(func(t *Target, v string) { t.Certificate = v })},
 	{"sslkey", "PGSSLKEY", text(func(t *Target, v string) { t.Key = v })},
 	{"sslpassword", "", nil}, // an encrypted key is rejected when it is read
-	{"sslcertmode", "PGSSLCERTMODE", oneOf(func(t *Target, v string) { t.CertificateMode = v }, "disable", "allow", "require")},
+	{"sslcertmode", "PGSSLCERTMODE", oneOf(func(t *Target, v string) { t.CertificateMode = v },
+		"disable", "allow", "require")},
 	{"sslsni", "PGSSLSNI", text(func(t *Target, v string) { t.NoServerName = !isOn(v) })},
 	{"sslcompression", "PGSSLCOMPRESSION", nil}, // no server supports it
 	{"ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", version(func(t *Target, v uint16) { t.LeastTLS = v })},
@@ -145,7 +150,8 @@ func version(set func(*Target, uint16)) setter {
 func setMethods(t *Target, value string) (want string) {
 	for method := range strings.SplitSeq(value, ",") {
 		name, forbidden := strings.CutPrefix(method, "!")
-		if forbidden != (value[0] == '!') || !slices.Contains([]string{"none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"}, name) {
+		if forbidden != (value[0] == '!') ||
+			!slices.Contains([]string{"none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"}, name) {
 			return "a list of none, password, md5 and scram-sha-256, with a ! before all of them or before none"
 		}
 	}

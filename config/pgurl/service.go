@@ -37,7 +37,8 @@ func section(file, service string) (values map[string]string, err error) {
 			values = map[string]string{}
 		case values == nil:
 		case !found || !known(name) || name == "service":
-			return nil, fmt.Errorf("line %d of the service file is wrong; want a parameter of libpq, an = and its value", i+1)
+			return nil, fmt.Errorf(
+				"line %d of the service file is wrong; want a parameter of libpq, an = and its value", i+1)
 		case values[name] == "":
 			values[name] = value
 		}
