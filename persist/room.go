@@ -68,7 +68,8 @@ func (l *Log) Room() Room {
 		writable = max(writable, seg.size-seg.end)
 	}
 	r := Room{Long: live >= l.softLimit()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
-		Entries: max(0, writable-l.reserve()), Follow: max(0, writable-l.reserve()/8*5), Last: max(0, writable-l.reserve()/8)}
+		Entries: max(0, writable-l.reserve()), Follow: max(0, writable-l.reserve()/8*5),
+		Last: max(0, writable-l.reserve()/8)}
 	r.Urgent = r.Full || live >= min(l.limit()/6*5, l.Budget())
 	if l.fits() && live >= usable/2+l.bonus()/8*7 {
 		r.Entries = 0

@@ -75,7 +75,8 @@ func (m *replica) weighs(s *Save) bool {
 	}
 	// Losing a term, a vote or a Doubt (a record of possible data loss) could elect the wrong leader. The other records
 	// allow Sweep to delete files.
-	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 || s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
+	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 ||
+		s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
 }
 
 // Behind reports whether so much has been written since the last sync began that the next one should begin now. This
