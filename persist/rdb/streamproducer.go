@@ -19,7 +19,8 @@ func (r *streamReader) window(s *source) (Element, error) {
 	}
 	seconds, names := limits[0], limits[1]
 	if seconds < 1 || seconds > MaxStreamWindowSeconds || names < 1 || names > MaxStreamWindowNames {
-		return Element{}, fmt.Errorf("%w stream: it keeps %d names of messages for %d seconds", ErrPacked, names, seconds)
+		return Element{}, fmt.Errorf("%w stream: it keeps %d names of messages for %d seconds",
+			ErrPacked, names, seconds)
 	}
 	if r.producers, err = s.announced("producers of a stream", 2); err != nil {
 		return Element{}, err
