@@ -85,7 +85,8 @@ func (s *syncer) write(fd uintptr, p []byte, off int64) (errno syscall.Errno, ok
 		}
 		p = append(aligned(s.staged[:])[:0], p...)
 	}
-	n, ok := s.run(iocb{opcode: opPwrite, file: uint32(fd), buf: uint64(uintptr(unsafe.Pointer(&p[0]))), bytes: uint64(len(p)), offset: off})
+	n, ok := s.run(iocb{opcode: opPwrite, file: uint32(fd), buf: uint64(uintptr(unsafe.Pointer(&p[0]))),
+		bytes: uint64(len(p)), offset: off})
 	runtime.KeepAlive(p)
 	// EINVAL means that the disk has larger blocks, so the caller should fall back to an ordinary write.
 	if ok && n < 0 && syscall.Errno(-n) != syscall.EINVAL {
