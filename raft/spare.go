@@ -124,7 +124,8 @@ func (m *Machine) catchUp() {
 // overdueRound returns a heartbeat round that a read has been waiting on for at least Lag, or 0.
 func (m *Machine) overdueRound() Round {
 	for i := range m.reads.list {
-		if r := &m.reads.list[i]; !r.known && r.need > m.lead.quorum && m.now >= r.until-m.cfg.OutcomeTimeout+m.cfg.Lag {
+		if r := &m.reads.list[i]; !r.known && r.need > m.lead.quorum &&
+			m.now >= r.until-m.cfg.OutcomeTimeout+m.cfg.Lag {
 			return r.need
 		}
 	}

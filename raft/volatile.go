@@ -121,7 +121,8 @@ func (m *Machine) beginStream(number uint64) {
 	}
 	term, _ := m.log.term(m.handed)
 	chain, _ := m.log.chain(m.handed)
-	p.file = &SnapRef{Index: m.handed, Term: term, Chain: chain, Config: *m.configAt(m.handed), Chunks: Streamed, Sum: number}
+	p.file = &SnapRef{Index: m.handed, Term: term, Chain: chain, Config: *m.configAt(m.handed),
+		Chunks: Streamed, Sum: number}
 	p.chunk, p.acked, p.waits, p.rests, p.fed = 0, 0, false, false, m.now
 	p.streamAt = m.now
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: *p.file})
