@@ -38,6 +38,7 @@ func program(t testing.TB, variable, name, version string) string {
 		problem = "names no program (" + err.Error() + ")"
 	}
 	t.Fatalf("this test needs %[3]s %[4]s, but the variable %[1]s %[2]s. To install the server, run:\n"+
-		"\tmicromamba create -y -p DIR -c conda-forge %[3]s=%[4]s && export %[1]s=DIR/bin/%[3]s", variable, problem, name, version)
+		"\tmicromamba create -y -p DIR -c conda-forge %[3]s=%[4]s && export %[1]s=DIR/bin/%[3]s",
+		variable, problem, name, version)
 	return ""
 }
