@@ -98,7 +98,8 @@ func OwnForm(m *rdb.Module) (*rdb.Module, error) {
 func holdsCBOR(payload []byte) bool { return bytes.HasPrefix(payload, cborHead) }
 
 // cborHead is the prefix of a CBOR payload: the RDB type, and nine bytes that encode the module's name and version.
-var cborHead = new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: json.Type.Name, Version: json.CBORVersion})[:10]
+var cborHead = new(rdb.Encoder).AppendModulePayload(nil,
+	&rdb.Module{Name: json.Type.Name, Version: json.CBORVersion})[:10]
 
 // parseModule decodes the DUMP payload of a module value.
 func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
@@ -128,7 +129,9 @@ func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 // without copying, so nobody may modify it afterwards. Types that commands edit in place are always copied, because
 // edits to shared memory would accumulate as patches.
 func moduleValue(stored []byte) value {
-	return value{b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed}
+	return value{
+		b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed,
+	}
 }
 
 // moduleRun adapts a module's command function to Command.Run.

@@ -48,7 +48,9 @@ func (w *StoredWriter) Append(dst []byte, enc *rdb.Encoder, c *Cursor) []byte {
 }
 
 var recordForms = [...]dictsnapshot.Form{
-	training.String: dictsnapshot.String, training.Hash: dictsnapshot.SmallHash, training.Document: dictsnapshot.Document,
+	training.String:   dictsnapshot.String,
+	training.Hash:     dictsnapshot.SmallHash,
+	training.Document: dictsnapshot.Document,
 }
 
 // addCompressed adds an item other than a large container if it is compressed, or is warm (temporarily decompressed)
