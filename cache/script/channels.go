@@ -253,7 +253,8 @@ func publish(e *Engine, args [][]byte, out *resp.Reply) {
 // publishShard implements SPUBLISH. In a sharded cluster, a message goes through the leader of the channel's shard, so
 // the channel must be in the script's shard or, for a script without keys, in a shard that this node leads.
 func publishShard(e *Engine, args [][]byte, out *resp.Reply) {
-	if channel := e.key(args[1]); e.bounded && !e.inShard(&channel) && (len(e.call.Keys) > 0 || !e.space.Has(&channel) || !e.space.Leads(&channel)) {
+	if channel := e.key(args[1]); e.bounded && !e.inShard(&channel) &&
+		(len(e.call.Keys) > 0 || !e.space.Has(&channel) || !e.space.Leads(&channel)) {
 		out.Error("ERR " + errNotLocal)
 		return
 	}

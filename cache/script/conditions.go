@@ -99,7 +99,8 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 		return c, sealed // not valid Lua, so the call fails
 	}
 	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
-	return Conditions{User: text(0), Rules: text(1), Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
+	return Conditions{User: text(0), Rules: text(1),
+		Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
 		Origins: Origins(text(3)), Channels: ChannelList(text(4)), Info: InfoSections(text(5)),
 		anchored:   strings.Contains(text(2), "a"),
 		ExpectsAll: strings.Contains(text(2), "*"), Followed: strings.Contains(text(2), "f")}, arg
@@ -237,7 +238,8 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	}
 	if c.Cmd.Has(cache.Swaps) && swapsZero(c.Args) {
 		if at := slices.IndexFunc(e.guard.origins, func(o origin) bool { return o.writes }); at >= 0 {
-			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"
+			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern +
+				" receives the values of database 0, so SWAPDB cannot replace them"
 		}
 		if e.conditions.Followed && !e.call.Below(followedLevel) {
 			return "ORIGIN refused: keys of database 0 follow an origin, and would miss its changes after SWAPDB"
@@ -249,7 +251,8 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 		switch {
 		case o == nil || !c.InZero(i):
 		case o.writes && (len(c.Keys) == 1 || c.Alters(i)):
-			return "ORIGIN refused: scripts cannot write keys of " + o.pattern + ", because its line has the option write. Use a command or a transaction"
+			return "ORIGIN refused: scripts cannot write keys of " + o.pattern +
+				", because its line has the option write. Use a command or a transaction"
 		case c.Needs(i) && !e.declares(key):
 			return o.undeclared()
 		}

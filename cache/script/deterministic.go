@@ -162,7 +162,8 @@ func deterministicScan(e *Engine, c *cache.Call) {
 	options := c.Args[2:]
 	if name := strconv.Itoa(c.DB) + string(resp.AppendCommand(nil, options...)); cursor == 0 || name != e.scan.options {
 		if len(options)%2 == 0 { // let the command reject an option without a value
-			c.Args = slices.Concat(c.Args[:1], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), unlimitedCount})
+			c.Args = slices.Concat(c.Args[:1], [][]byte{[]byte("0")}, options,
+				[][]byte{[]byte("COUNT"), unlimitedCount})
 		}
 		all, ok := e.decoded(c)
 		if !ok {
@@ -199,7 +200,9 @@ func scanCount(options [][]byte) int64 {
 // page returns about count keys starting at cursor, and the next cursor, or 0 at the end. Keys with the same position
 // always go on the same page.
 func (it *iteration) page(cursor uint64, count int64) (keys []scanned, next uint64) {
-	from, _ := slices.BinarySearchFunc(it.keys, cursor, func(key scanned, cursor uint64) int { return cmp.Compare(key.position, cursor) })
+	from, _ := slices.BinarySearchFunc(it.keys, cursor, func(key scanned, cursor uint64) int {
+		return cmp.Compare(key.position, cursor)
+	})
 	keys = it.keys[from:]
 	for n := count; n < int64(len(keys)); n++ {
 		if keys[n].position != keys[n-1].position {

@@ -29,7 +29,8 @@ func (e *Engine) passesCeiling() bool {
 	if s.flags&allowOOM != 0 {
 		return true
 	}
-	return !e.call.InTxn && s.library == nil && !fillingWords.Match(commentsAndStrings.ReplaceAll(s.Text, []byte(" $1")))
+	return !e.call.InTxn && s.library == nil &&
+		!fillingWords.Match(commentsAndStrings.ReplaceAll(s.Text, []byte(" $1")))
 }
 
 // RunsAway always returns false.

@@ -99,7 +99,9 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 		out.Error(errDebug)
 		return
 	}
-	c := &cache.Call{Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out}
+	c := &cache.Call{
+		Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out,
+	}
 	c.Level = e.call.Level
 	p, _ := e.space.Portray(c)
 	e.spend(16*p.Work + 4*p.Bytes) // both subcommands read the whole value

@@ -176,7 +176,8 @@ func (s *SingleSweep) explore() {
 	switch {
 	case s.call.SeesAll && onlyScans && (s.keys.count > 0 || t.needsSlot || t.needsAll || t.asksServer):
 		s.end(undivided, t) // the script only scans, and a cursor in its reply must be a real one
-	case s.exceeded, t.exhausted && !t.incomplete(), t.incomplete() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
+	case s.exceeded, t.exhausted && !t.incomplete(), t.incomplete() && spent,
+		len(s.queries)+len(t.missing) > maxSweepPatterns:
 		s.chooseBeyondLimits(t)
 	case len(t.missing) > 0:
 		s.requestLists(t.missing)

@@ -108,7 +108,8 @@ func (s *SingleSweep) try(v view) *trial {
 		maxSteps:   minTrialSteps + trialStepsPerByte*(s.held+copiedKeyBytes*int64(s.keys.count)),
 	}
 	layout := cache.Layout{
-		Shards: 1, Owners: 1, Databases: call.Layout.Databases, HashKey: call.Layout.HashKey, Spread: call.Layout.Spread,
+		Shards: 1, Owners: 1, Databases: call.Layout.Databases,
+		HashKey: call.Layout.HashKey, Spread: call.Layout.Spread,
 	}
 	out := resp.Reply{Proto: call.Proto}
 	c := &cache.Call{
