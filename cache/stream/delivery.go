@@ -123,7 +123,8 @@ func (s *Stream) sortedPending(g Group) []Pending {
 		return true
 	})
 	slices.SortFunc(all, func(a, b Pending) int {
-		return cmp.Or(cmp.Compare(keyTime(a.Time), keyTime(b.Time)), cmp.Compare(a.ID.Ms, b.ID.Ms), cmp.Compare(a.ID.Seq, b.ID.Seq))
+		return cmp.Or(cmp.Compare(keyTime(a.Time), keyTime(b.Time)),
+			cmp.Compare(a.ID.Ms, b.ID.Ms), cmp.Compare(a.ID.Seq, b.ID.Seq))
 	})
 	return all
 }
@@ -144,7 +145,9 @@ func (s *Stream) EachOldest(g Group, f func(Pending) bool) {
 	case !more:
 	case g.ordered:
 		first, n := s.between(deliveryKey(g.number, 0, ID{}), deliveryKey(g.number+1, 0, ID{}))
-		s.m.Each(first, n, false, func(_ uint64, name, _ []byte) bool { return visit(readID(name[len(name)-idBytes:])) })
+		s.m.Each(first, n, false, func(_ uint64, name, _ []byte) bool {
+			return visit(readID(name[len(name)-idBytes:]))
+		})
 	default:
 		for _, p := range s.sortedPending(g) {
 			if !p.Released() && !f(p) {

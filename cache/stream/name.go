@@ -19,7 +19,8 @@ func NameOf(fields [][]byte, memory *Memory) []byte {
 	}
 	var high, low, carry uint64
 	for pair := range slices.Chunk(fields, 2) {
-		memory.text = append(append(binary.AppendUvarint(memory.text[:0], uint64(len(pair[0]))), pair[0]...), pair[1]...)
+		memory.text = append(
+			append(binary.AppendUvarint(memory.text[:0], uint64(len(pair[0]))), pair[0]...), pair[1]...)
 		sum := sha256.Sum256(memory.text)
 		low, carry = bits.Add64(low, binary.BigEndian.Uint64(sum[8:]), 0)
 		high, _ = bits.Add64(high, binary.BigEndian.Uint64(sum[:]), carry)

@@ -38,7 +38,10 @@ func (s *Stream) idempotence() *Idempotence {
 	case s.idempotent:
 		v, _ := s.m.Get(kindWindow, nil)
 		n := func(i int) int64 { return int64(rdb.Number(v, i)) }
-		*d = Idempotence{Window: Window{n(0), n(1)}, Producers: n(2), Remembered: n(3), Added: n(4), Duplicates: n(5), numbers: uint64(n(6)), oldest: uint64(n(7))}
+		*d = Idempotence{
+			Window: Window{n(0), n(1)}, Producers: n(2), Remembered: n(3), Added: n(4), Duplicates: n(5),
+			numbers: uint64(n(6)), oldest: uint64(n(7)),
+		}
 	default:
 		d.Window = DefaultWindow
 	}
@@ -68,8 +71,8 @@ func (s *Stream) saveIdempotence() {
 	}
 	if s.idempotent = !initial; s.idempotent {
 		v, _ := s.m.Edit(kindWindow, nil)
-		rdb.AppendNumbers(v[:0], uint64(d.Seconds), uint64(d.Names), uint64(d.Producers), uint64(d.Remembered), uint64(d.Added), uint64(d.Duplicates),
-			d.numbers, d.oldest)
+		rdb.AppendNumbers(v[:0], uint64(d.Seconds), uint64(d.Names), uint64(d.Producers), uint64(d.Remembered),
+			uint64(d.Added), uint64(d.Duplicates), d.numbers, d.oldest)
 	}
 }
 
