@@ -258,7 +258,8 @@ func (h *ExpiringHash) eachIndexed(k uint64, name []byte, f func(p *path, field 
 	hash := indexHash(k, name)
 	var p path
 	for h.find(&p, hash, nil); h.next(&p) && key(h.at(p[0].block), h.width, p[0].i) == hash; p[0].i++ {
-		if field, _, deadline := fieldOf(entry(h.at(p[0].block), h.width, p[0].i)); deadline == indexDeadline(k) && !f(&p, field) {
+		if field, _, deadline := fieldOf(entry(h.at(p[0].block), h.width, p[0].i)); deadline == indexDeadline(k) &&
+			!f(&p, field) {
 			return
 		}
 	}
