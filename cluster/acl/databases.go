@@ -93,7 +93,8 @@ func (s *selector) checkDatabases(db int, cmd *cache.Command, args [][]byte) (at
 	}
 	for _, at := range named {
 		// An argument that is not a number makes the command fail anyway.
-		if n, isNumber := cache.ParseInt(args[at]); isNumber && (n > math.MaxInt32 || n < 0 || !s.allowsDatabase(int(n))) {
+		if n, isNumber := cache.ParseInt(args[at]); isNumber &&
+			(n > math.MaxInt32 || n < 0 || !s.allowsDatabase(int(n))) {
 			return at, false
 		}
 	}

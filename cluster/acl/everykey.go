@@ -6,7 +6,9 @@ import "slices"
 // regardless of which commands it allows.
 func (u *User) ReadsAllKeys() bool {
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
-		return !s.someDatabases && (s.allKeys || slices.ContainsFunc(s.keys, func(k keyPattern) bool { return k.text == "*" && k.allows&reads != 0 }))
+		return !s.someDatabases && (s.allKeys || slices.ContainsFunc(s.keys, func(k keyPattern) bool {
+			return k.text == "*" && k.allows&reads != 0
+		}))
 	})
 }
 
