@@ -122,7 +122,8 @@ func (b *bulker) replied(r nodetest.Reply) {
 		count, _ = resp.ParseInt(v.Text) // a missing key counts as 0
 	}
 	if count < minCount || count > minCount+b.doubts || count%2 != 0 {
-		b.w.Failf("%q of a long pipeline counts %d, want %d and up to %d more", step.commands, count, minCount, b.doubts)
+		b.w.Failf("%q of a long pipeline counts %d, want %d and up to %d more",
+			step.commands, count, minCount, b.doubts)
 	}
 	b.count, b.doubts = count, b.doubts-(count-minCount)
 	b.checked++

@@ -236,7 +236,8 @@ func (d *disconnections) needless() string {
 	for _, c := range d.doubtful {
 		at := slices.IndexFunc(c.excuses, func(e excuse) bool { return e.ran })
 		if at < 0 {
-			return fmt.Sprintf("conv:P3: %s disconnects a subscriber at %v, although no message is gone", c.at.name, c.time)
+			return fmt.Sprintf("conv:P3: %s disconnects a subscriber at %v, although no message is gone",
+				c.at.name, c.time)
 		}
 		e := c.excuses[at]
 		d.w.Tracef("message %d %d excuses the disconnection at %v: %s", e.series, e.number, c.time, e.why)

@@ -46,7 +46,9 @@ func (d *documenter) next() []string {
 		{"PEXPIRE", key, number},
 	}
 	if d.w.scriptsWrite() {
-		choices = append(choices, []string{"EVAL", "return redis.call('JSON.MERGE', KEYS[1], '$', cjson.encode({drawn = math.random()}))", "1", key})
+		choices = append(choices, []string{
+			"EVAL", "return redis.call('JSON.MERGE', KEYS[1], '$', cjson.encode({drawn = math.random()}))", "1", key,
+		})
 	}
 	return choices[r.IntN(len(choices))]
 }
@@ -56,7 +58,9 @@ func (d *documenter) changeFilter(key, number string) []string {
 	for range 1 + d.w.Rand.IntN(20) {
 		items = append(items, strconv.Itoa(d.w.Rand.IntN(400)))
 	}
-	return [][]string{items, items, {"BF.ADD", key, number}, {"BF.EXISTS", key, number}, {"PEXPIRE", key, number}}[d.w.Rand.IntN(5)]
+	return [][]string{
+		items, items, {"BF.ADD", key, number}, {"BF.EXISTS", key, number}, {"PEXPIRE", key, number},
+	}[d.w.Rand.IntN(5)]
 }
 
 func (d *documenter) replied(args []string, r nodetest.Reply) {

@@ -231,7 +231,8 @@ func (o *outbox) received(subscriber int, text string) {
 		o.found = -i
 		o.w.sometimes("write of a pipeline witnessed")
 	case i < o.found:
-		o.w.Failf("the write of %s has overtaken message %d, which precedes it in its pipeline", o.steps[o.found].key, i)
+		o.w.Failf("the write of %s has overtaken message %d, which precedes it in its pipeline",
+			o.steps[o.found].key, i)
 	case i > 0 && o.steps[i-1].key != "":
 		o.ask(outboxRead{step: i - 1, due: true})
 	}

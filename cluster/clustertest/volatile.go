@@ -31,8 +31,10 @@ func DrawVolatilePlan(w *nodetest.World) Plan {
 		return p
 	}
 	return Plan{
-		Volatile: true, Reckless: true, Servers: one(1, 2, 3, 3, 4, 5, 5, 5, 6), Shards: p.Shards, Factor: one(1, 2, 3, 3, 3, 5), Replicated: p.Replicated,
-		Keys: 3, Copiers: p.Copiers, Reads: p.Reads, Think: max(p.Think, 100*time.Millisecond), Patience: p.Patience, Loss: p.Loss, Duration: p.Duration, Faults: p.Faults,
+		Volatile: true, Reckless: true, Servers: one(1, 2, 3, 3, 4, 5, 5, 5, 6),
+		Shards: p.Shards, Factor: one(1, 2, 3, 3, 3, 5), Replicated: p.Replicated,
+		Keys: 3, Copiers: p.Copiers, Reads: p.Reads, Think: max(p.Think, 100*time.Millisecond),
+		Patience: p.Patience, Loss: p.Loss, Duration: p.Duration, Faults: p.Faults,
 		Corrupts: p.Corrupts, Compresses: p.Compresses, ChunkBytes: p.ChunkBytes, SpreadKeys: p.SpreadKeys,
 	}
 }
