@@ -94,7 +94,9 @@ func (p *process) lockDirectory(disk vfs.Disk) (release func() error, err error)
 	if !errors.Is(err, vfs.ErrLocked) {
 		return release, nil
 	}
-	p.sharedDirErr = fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
+	p.sharedDirErr = fmt.Errorf(
+		"another server uses the directory %s, and a server with a log needs a directory of its own: change --dir",
+		cfg.Dir)
 	if cfg.AppendOnly || persist.Exists(disk) == nil {
 		return release, p.sharedDirErr
 	}

@@ -21,16 +21,19 @@ func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	signal.Ignore(syscall.SIGPIPE)
-	return logs.Open(logs.Options{File: cfg.LogFile, Output: stdout, Reopen: hangups, Format: func(w io.Writer) slog.Handler {
-		options := &slog.HandlerOptions{Level: level}
-		if cfg.HideUserData {
-			options.ReplaceAttr = logs.HideUserData
-		}
-		if cfg.LogFormat == config.LogJSON {
-			return slog.NewJSONHandler(w, options)
-		}
-		return slog.NewTextHandler(w, options)
-	}})
+	return logs.Open(logs.Options{
+		File: cfg.LogFile, Output: stdout, Reopen: hangups,
+		Format: func(w io.Writer) slog.Handler {
+			options := &slog.HandlerOptions{Level: level}
+			if cfg.HideUserData {
+				options.ReplaceAttr = logs.HideUserData
+			}
+			if cfg.LogFormat == config.LogJSON {
+				return slog.NewJSONHandler(w, options)
+			}
+			return slog.NewTextHandler(w, options)
+		},
+	})
 }
 
 // failureReporter returns a function that prints the first fatal error to standard error. It prints nothing if the

@@ -36,7 +36,9 @@ func standalone(j *cluster.Journal) mode {
 func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error),
 	sharedDirErr error, exhausted func() bool) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
-	if err := cluster.HandOver(func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal); err != nil {
+	if err := cluster.HandOver(
+		func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal,
+	); err != nil {
 		return nil, end, err
 	}
 	if cluster.HasJournal(ports.Disk) && !cfg.Member() {

@@ -54,7 +54,8 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	report func(error)) int {
 	p := &process{
 		cfg: cfg, log: lines.Logger, recent: lines.Recent, nextSettings: next, report: report,
-		now: time.Now, signals: make(chan os.Signal, 8), shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
+		now: time.Now, signals: make(chan os.Signal, 8),
+		shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
 	}
 	signal.Notify(p.signals, syscall.SIGTERM, syscall.SIGINT)
 	if cfg.Threads > 0 {
@@ -147,7 +148,8 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		web.Close()
 		return err
 	}
-	p.log.Info("started", "version", node.Version, "pid", os.Getpid(), "shards", p.cfg.Shards, "maxclients", p.cfg.MaxClients, "config", p.cfg.File)
+	p.log.Info("started", "version", node.Version, "pid", os.Getpid(),
+		"shards", p.cfg.Shards, "maxclients", p.cfg.MaxClients, "config", p.cfg.File)
 	for _, a := range listeners.Addrs() {
 		p.log.Info("listening", "address", a.String())
 	}

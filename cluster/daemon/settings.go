@@ -55,7 +55,8 @@ func completeConfig(cfg *config.Config) error {
 	}
 	cfg.Dir = dir
 	if processors := runtime.GOMAXPROCS(0); cfg.Threads > processors {
-		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("threads lowered from %d to %d, the number of processors", cfg.Threads, processors))
+		cfg.Warnings = append(cfg.Warnings,
+			fmt.Sprintf("threads lowered from %d to %d, the number of processors", cfg.Threads, processors))
 		cfg.Threads = processors
 	}
 	if limit := machine.MaxClients(); limit > 0 && (cfg.MaxClients == 0 || cfg.MaxClients > limit) {
