@@ -33,7 +33,8 @@ type clusterDatabases struct {
 // is not repl.
 func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
 	text, _ := vfs.ReadFile(disk, databasesFile, 64)
-	if _, err := fmt.Sscanln(string(text), &d.cluster, &d.number); err != nil || d.cluster != idText(repl) || d.number < 1 {
+	if _, err := fmt.Sscanln(string(text), &d.cluster, &d.number); err != nil ||
+		d.cluster != idText(repl) || d.number < 1 {
 		return clusterDatabases{}
 	}
 	return d

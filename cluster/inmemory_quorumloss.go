@@ -46,8 +46,9 @@ func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 			a.proposeOwn(e)
 		}
 	case clusterjoin.Dissolve:
-		a.log.Error("quorum lost permanently: the cluster lost the majority of its nodes, so all keys are deleted and " +
-			"the nodes in join form a new cluster")
+		a.log.Error(
+			"quorum lost permanently: the cluster lost the majority of its nodes, so all keys are deleted and " +
+				"the nodes in join form a new cluster")
 		a.dissolve()
 	case clusterjoin.StartOver:
 		a.startOver()
