@@ -46,6 +46,8 @@ func (h *Heaviest) Add(key []byte, weight int64) {
 
 // Top returns up to n keys, the heaviest first.
 func (h *Heaviest) Top(n int) []Weight {
-	list := slices.SortedFunc(slices.Values(h.weights), func(a, b Weight) int { return cmp.Or(cmp.Compare(b.Sum, a.Sum), cmp.Compare(a.Key, b.Key)) })
+	list := slices.SortedFunc(slices.Values(h.weights), func(a, b Weight) int {
+		return cmp.Or(cmp.Compare(b.Sum, a.Sum), cmp.Compare(a.Key, b.Key))
+	})
 	return list[:min(n, len(list))]
 }
