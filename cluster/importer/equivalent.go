@@ -44,7 +44,9 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 		}
 	case "hsetex":
 		if options, fields, ok := cutList(args[2:], "fields", 2); ok {
-			options = slices.DeleteFunc(slices.Clone(options), func(option []byte) bool { return isAny(option, "nx", "xx", "fnx", "fxx") })
+			options = slices.DeleteFunc(slices.Clone(options), func(option []byte) bool {
+				return isAny(option, "nx", "xx", "fnx", "fxx")
+			})
 			if list := args[len(args)-len(fields)-2:]; len(options) > 0 {
 				args = slices.Concat(args[:2], options, list)
 			} else {

@@ -18,7 +18,8 @@ const (
 
 // ErrBinaryJSON is returned for a JSON document that is neither text nor CBOR, but in a format that only the source can
 // read.
-var ErrBinaryJSON = errors.New("the JSON document has a binary form that only Redis can read: load the file there, and use IMPORT")
+var ErrBinaryJSON = errors.New(
+	"the JSON document has a binary form that only Redis can read: load the file there, and use IMPORT")
 
 func isBinaryJSON(m *rdb.Module) bool {
 	return m != nil && m.Name == jsonModule && m.Version != jsonTextVersion && m.Version != jsonCBORVersion
@@ -26,8 +27,9 @@ func isBinaryJSON(m *rdb.Module) bool {
 
 // JSONPayload returns the DUMP payload for a JSON document, given its text.
 func JSONPayload(text []byte) []byte {
-	return new(rdb.Encoder).AppendModulePayload(nil,
-		&rdb.Module{Name: jsonModule, Version: jsonTextVersion, Fields: []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: text}}})
+	return new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{
+		Name: jsonModule, Version: jsonTextVersion, Fields: []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: text}},
+	})
 }
 
 // CopiedEarly records that a key was given the source's current value rather than the one in the dump. That value may

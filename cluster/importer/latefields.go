@@ -32,7 +32,8 @@ func (p *Plan) mayMissFields(cmd *cache.Command, args [][]byte, k place, now cac
 		return expires
 	case "hsetex":
 		options, _, ok := cutList(args[2:], "fields", 2)
-		return expires || !ok || slices.ContainsFunc(options, func(option []byte) bool { return cache.Is(option, "keepttl") })
+		return expires || !ok ||
+			slices.ContainsFunc(options, func(option []byte) bool { return cache.Is(option, "keepttl") })
 	}
 	return true
 }
@@ -65,7 +66,9 @@ func fieldDeadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadl
 	case cmd.Group != "hash":
 		return 0, false
 	case cmd.Has(cache.TakesLifetime):
-		if at = 3 + slices.IndexFunc(args[2:], func(arg []byte) bool { return isLifetime(arg) || cache.Is(arg, "fields") }); !isLifetime(args[at-1]) {
+		if at = 3 + slices.IndexFunc(args[2:], func(arg []byte) bool {
+			return isLifetime(arg) || cache.Is(arg, "fields")
+		}); !isLifetime(args[at-1]) {
 			return 0, false
 		}
 		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")

@@ -146,7 +146,8 @@ func (p *Pieces) note(e *rdb.Element) {
 func (p *Pieces) suitsCommands() bool {
 	if p.isStream() {
 		n := func(i int) uint64 { return rdb.Number(p.head, i) }
-		deletedLater := n(headDeleted) > n(headLast) || n(headDeleted) == n(headLast) && n(headDeleted+1) > n(headLast+1)
+		deletedLater := n(headDeleted) > n(headLast) ||
+			n(headDeleted) == n(headLast) && n(headDeleted+1) > n(headLast+1)
 		if deletedLater || n(headAdded) < n(headLength) {
 			return false
 		}
@@ -154,7 +155,9 @@ func (p *Pieces) suitsCommands() bool {
 	return p.longest <= p.staging.Longest
 }
 
-var countCommands = [...]string{rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN", rdb.SortedSet: "ZCARD", rdb.Stream: "XLEN"}
+var countCommands = [...]string{
+	rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN", rdb.SortedSet: "ZCARD", rdb.Stream: "XLEN",
+}
 
 // Count returns the command that counts the elements under the temporary name.
 func (p *Pieces) Count() [][]byte { return command(countCommands[p.Item.Type.Shape()], p.Name) }

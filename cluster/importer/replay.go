@@ -41,7 +41,9 @@ const beforeDeadlines cache.Millis = 1
 // NewReplay returns a Replay with an empty keyspace. hashKey should be random.
 func NewReplay(databases int, hashKey [2]uint64, now cache.Millis) *Replay {
 	const shards = 16 // one shard can hold only two billion keys
-	space := cache.NewKeyspace(cache.Layout{Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey}).All()
+	space := cache.NewKeyspace(cache.Layout{
+		Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey,
+	}).All()
 	return &Replay{table: cache.NewTable(cache.Commands), space: space, libraries: map[string][]byte{}, now: now}
 }
 
@@ -177,7 +179,8 @@ func (r *Replay) run(db int, args [][]byte) error {
 	case "function":
 		return r.function(args)
 	case "eval", "evalsha":
-		return errors.New("the file has a script instead of its effects: send BGREWRITEAOF to Redis, which replaces them by the keys")
+		return errors.New(
+			"the file has a script instead of its effects: send BGREWRITEAOF to Redis, which replaces them by the keys")
 	}
 	if err := (Target{Layout: r.space.Layout()}).allows(db); err != nil {
 		return err
