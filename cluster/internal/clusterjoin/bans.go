@@ -24,7 +24,9 @@ func (b *Bans) Learn(t *topology.Topology, now time.Duration) {
 	if b.since == nil {
 		b.since = map[topology.Tombstone]time.Duration{}
 	}
-	maps.DeleteFunc(b.since, func(s topology.Tombstone, _ time.Duration) bool { return !slices.Contains(t.Tombstones, s) })
+	maps.DeleteFunc(b.since, func(s topology.Tombstone, _ time.Duration) bool {
+		return !slices.Contains(t.Tombstones, s)
+	})
 	for _, s := range t.Tombstones {
 		if _, known := b.since[s]; !known {
 			b.since[s] = now
