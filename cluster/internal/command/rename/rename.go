@@ -46,7 +46,8 @@ func New(table *cache.Table, lines []config.Rename) (*Names, error) {
 		case cmd == nil && slices.Contains(onlyInRedis, strings.ToLower(line.From)):
 			continue
 		case cmd == nil:
-			return nil, fmt.Errorf("rename-command %.64s: there is no such command: correct or remove the line", line.From)
+			return nil, fmt.Errorf("rename-command %.64s: there is no such command: correct or remove the line",
+				line.From)
 		case table.Lookup(n.Resolve([]byte(line.To))) != nil && !strings.EqualFold(line.From, line.To):
 			return nil, fmt.Errorf("rename-command %.64s: another command has the new name already", line.From)
 		}
