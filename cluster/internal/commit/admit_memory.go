@@ -86,7 +86,10 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	for i := range p.entries {
 		pending.add(p.entries[i].balance)
 	}
-	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: pending.content, settled: p.settled() && !p.proposing(), learned: w.learned}
+	*w = allowance{
+		space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: pending.content,
+		settled: p.settled() && !p.proposing(), learned: w.learned,
+	}
 	need, calls := w.need(&p.writes, min(EntryBytes, neededSlacks*room.Slack))
 	if need > room.Reach { // the excess will be rejected, so don't evict keys for it
 		need = max(0, room.Reach)

@@ -96,7 +96,8 @@ func (p *Pipeline) Start(x *Executor) { p.executor, p.most, p.writer.Make = x, E
 
 // SetPreamble adds an entry.Preamble with these arguments to all future entries that this Pipeline builds from writes.
 func (p *Pipeline) SetPreamble(args [][]byte) {
-	p.preambleArgs, p.preamble = args, resp.AppendCommand(nil, append([][]byte{[]byte(entry.Preamble.Name)}, args...)...)
+	p.preambleArgs, p.preamble = args, resp.AppendCommand(nil,
+		append([][]byte{[]byte(entry.Preamble.Name)}, args...)...)
 }
 
 // Add queues a request.
