@@ -23,7 +23,10 @@ func ID(data []byte) uint64 { return binary.LittleEndian.Uint64(data[8:]) }
 
 // Commands is the table of all commands that an entry may contain.
 var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
-	[]cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.RestoreParts, cache.Spare},
+	[]cache.Command{
+		cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate,
+		cache.RestoreParts, cache.Spare,
+	},
 	[]cache.Command{
 		{Name: "level", Arity: -2},
 		{Name: "timing", Arity: 2},
@@ -69,7 +72,8 @@ func HasScript(data []byte, words *int) bool {
 	var buf [128][]byte // only a longer command allocates
 	for rest, _ := cutUsualHeader(data); len(rest) > 0; {
 		args, after, ok := resp.CutCommand(buf[:0], rest)
-		if *words -= len(args); !ok || *words < 0 || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
+		if *words -= len(args); !ok || *words < 0 ||
+			bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
 			return true
 		}
 		rest = after

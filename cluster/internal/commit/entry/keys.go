@@ -49,7 +49,8 @@ func noteNamedKeys(data []byte, to *pendingkeys.Keys) (complete bool) {
 
 func changesNoKey(cmd *cache.Command) bool {
 	switch cmd {
-	case levelRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow, pastRow, Checkpoint, Preamble:
+	case levelRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow, pastRow,
+		Checkpoint, Preamble:
 		return true
 	}
 	return cmd.Flags&cache.PubSub != 0
