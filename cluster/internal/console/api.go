@@ -30,8 +30,10 @@ func (h *Handler) api(m *http.ServeMux) {
 	m.HandleFunc("GET /api/bundle", ownPage(h.authenticate(h.bundle)))
 	protection := http.NewCrossOriginProtection() // rejects requests from other sites' pages
 	for pattern, f := range map[string]http.HandlerFunc{
-		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
-		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut), "POST /api/edit": h.authenticate(h.edit),
+		"POST /api/login": h.login, "POST /api/logout": h.logout,
+		"POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
+		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut),
+		"POST /api/edit": h.authenticate(h.edit),
 		"POST /api/copy": h.authenticate(h.copyKey), "POST /api/delete": h.authenticate(h.deleteKeys),
 		"PUT /api/restore": h.authenticate(audited(h.restore)),
 	} {
@@ -156,7 +158,8 @@ func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands
 // destructive lists the commands that a browser must confirm with the server's name, in case the user is looking at the
 // wrong server.
 var destructive = map[string]bool{
-	"flushall": true, "flushdb": true, "shutdown": true, "cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
+	"flushall": true, "flushdb": true, "shutdown": true,
+	"cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
 }
 
 // asker is a localClient or a remoteClient.
@@ -217,7 +220,9 @@ func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refu
 	case destructive[change] && !v.confirmed:
 		return "CONFIRM this command needs the name of the server, as in the address of the console"
 	default:
-		all := []slog.Attr{slog.String("user", v.user), slog.String("address", v.remote), slog.String("command", change)}
+		all := []slog.Attr{
+			slog.String("user", v.user), slog.String("address", v.remote), slog.String("command", change),
+		}
 		h.log.LogAttrs(context.Background(), slog.LevelInfo, "console command", append(all, more...)...)
 	}
 	return ""
