@@ -54,9 +54,10 @@ var storages = []struct {
 	{"always", []string{"--appendonly", "yes", "--fsync", "always"}, []string{"--appendonly", "yes", "--appendfsync", "always"}},
 }
 
-// BenchmarkCost compares the processor time that all servers together take for a request with that of Redis 8.8 with the like setting. A sharded
-// cluster stands beside a Redis Cluster of three masters with two replicas each, and replicated nodes beside a master with two replicas. So both
-// have three copies of each key. The servers take turns, and share the machine with redis-benchmark.
+// BenchmarkCost measures throughput, latency and the total CPU time per request of Duva, Redis 8.8 and Valkey 9.1 with
+// equivalent settings. A sharded cluster is compared with a Redis Cluster of three masters with two replicas each, and
+// replicated nodes with a master and two replicas, so all have three copies of each key. The servers take turns, and
+// share the machine with redis-benchmark.
 //
 //	go test -tags processes ./cluster/internal/tests/processes -run - -benchtime 1x -timeout 30m -bench Cost
 func BenchmarkCost(b *testing.B) {
@@ -66,13 +67,11 @@ func BenchmarkCost(b *testing.B) {
 				continue
 			}
 			b.Run(mode+"/"+storage.name, func(b *testing.B) {
-				ours, theirs := deployDuva(b, mode, storage.duva), deployRedis(b, mode, storage.redis)
-				for _, d := range []*deployment{ours, theirs} {
-					d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
-				}
+				all := deployAndFill(b, mode, storage.duva, storage.redis)
+				ours := all[0]
 				compare := func(suffix string, loads []workload) {
 					for _, w := range loads {
-						b.Run(w.name+suffix, func(b *testing.B) { compareCosts(b, w, ours, theirs) })
+						b.Run(w.name+suffix, func(b *testing.B) { compareCosts(b, w, all...) })
 					}
 				}
 				compare("", writeLoads)
@@ -90,13 +89,10 @@ func BenchmarkCost(b *testing.B) {
 		}
 	}
 	b.Run("alone/memory", func(b *testing.B) {
-		ours, theirs := deployDuva(b, "alone", nil), deployRedis(b, "alone", nil)
-		for _, d := range []*deployment{ours, theirs} {
-			d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
-		}
+		all := deployAndFill(b, "alone", nil, nil)
 		writes := []workload{writeLoads[0], writeLoads[2], {"set-16KB", 50, 1, 10, 16 << 10}}
 		for _, w := range slices.Concat(readLoads, writes) {
-			b.Run(w.name, func(b *testing.B) { compareCosts(b, w, ours, theirs) })
+			b.Run(w.name, func(b *testing.B) { compareCosts(b, w, all...) })
 		}
 	})
 	b.Run("shards/48-to-3", func(b *testing.B) { // three shards take the place of Redis in the results
@@ -115,10 +111,24 @@ func BenchmarkCost(b *testing.B) {
 	})
 }
 
-func compareCosts(b *testing.B, w workload, ours, theirs *deployment) {
-	var runs [2][]cost
+// deployAndFill starts and fills Duva, Redis and Valkey, and returns them in that order.
+func deployAndFill(b *testing.B, mode string, duvaSettings, redisSettings []string) []*deployment {
+	all := []*deployment{
+		deployDuva(b, mode, duvaSettings),
+		deployRedis(b, mode, redisSettings),
+		deployPeer(b, redistest.Valkey(b), mode, redisSettings),
+	}
+	for _, d := range all {
+		d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
+	}
+	return all
+}
+
+// compareCosts runs w on Duva, Redis and optionally Valkey, whose deployments are passed in that order.
+func compareCosts(b *testing.B, w workload, all ...*deployment) {
+	runs := make([][]cost, len(all))
 	for range *costRounds {
-		for i, d := range []*deployment{ours, theirs} {
+		for i, d := range all {
 			runs[i] = append(runs[i], d.run(w, *costTime))
 		}
 	}
@@ -135,14 +145,14 @@ func compareCosts(b *testing.B, w workload, ours, theirs *deployment) {
 	b.ReportMetric(median(0, micros), "cpu-us")
 	b.ReportMetric(median(0, micros)/median(1, micros), "cpu/redis")
 	b.ReportMetric(median(0, rate)/median(1, rate), "rate/redis")
-	b.ReportMetric(median(0, rate), "req/s")
-	b.ReportMetric(median(1, rate), "redis-req/s")
-	if w.writes%10 == 0 {
-		requests := int(median(0, rate) * costTime.Seconds())
-		ours.reportLatency(b, "", w, requests)
-		theirs.reportLatency(b, "redis-", w, requests)
+	prefixes := []string{"", "redis-", "valkey-"}
+	for i, d := range all {
+		b.ReportMetric(median(i, rate), prefixes[i]+"req/s")
+		if w.writes%10 == 0 {
+			d.reportLatency(b, prefixes[i], w, int(median(0, rate)*costTime.Seconds()))
+		}
 	}
-	if slices.Contains(ours.settings, "--fsync") {
+	if slices.Contains(all[0].settings, "--fsync") {
 		b.ReportMetric(median(0, disk)/median(1, disk), "disk/redis")
 	}
 }
