@@ -28,16 +28,18 @@ const (
 	cachedIndexThreshold = 4 << 10
 	indexOverhead        = 64
 
-	// Seek indexes and edit logs share an allowance of an extra 1/allowancePart of the size of the warm pool, which
-	// holds decompressed values (see compress_warm.go). Once it is used up, new seek indexes are not cached. Once edit
-	// logs alone use half of the allowance for the pool's initial size, edits may use only the slack in their record.
+	// Seek indexes and edit logs share an allowance on top of the warm pool, which holds decompressed values (see
+	// compress_warm.go). The allowance is 1/allowancePart of the pool's size. Once it is used up, new seek indexes are
+	// not cached. Edit logs may use only half of it, computed from the pool's initial size. After that, an edit must
+	// fit in its record's slack.
 	//
 	// The node allows the pool to overshoot by 3/5, which is 1/ownPart + 1/hotPart + 1/allowancePart.
 	allowancePart = 10
 	minAllowance  = 512 << 10 // bytes, for all owners together
 
-	// After item.extend has recompressed the end of a string maxExtensions times in a store, it declines the next edit,
-	// so that string is decompressed. This lets a frequently edited string become warm even if the pool is full.
+	// Each store counts how often item.extend recompresses a string's tail, across all strings. After maxExtensions
+	// times, extend declines one edit, and the edited string is decompressed instead. This lets a frequently edited
+	// string become warm even if the pool is full.
 	maxExtensions = 15
 )
 

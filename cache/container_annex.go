@@ -8,8 +8,9 @@ import (
 	"duva/cache/types"
 )
 
-// A container moves into its own arena (an annex) once it has grown to about annexBytes, which limits how much RENAME
-// has to copy between shard actors. Each annex has about 300 KiB of free cells.
+// annexBytes is the approximate size at which a container moves into its own arena (an annex). It limits how much
+// RENAME has to copy between shard actors. A lower value would waste more memory, because each annex has about 300 KiB
+// of free cells.
 const annexBytes = 4 << 20
 
 // annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners (shard actors)
@@ -190,8 +191,9 @@ func (x *annexes) adopt(a *annex) {
 // the next call to containers.begin. The caller must call dict.touchItem before, and item.disown afterwards.
 func (it item) handOver(k *Key, to *store) []byte {
 	st := it.d.st
-	// A job (a long call that runs in slices) may have built unpublished changes to the container. If one of a job's
-	// keys has changed, the container may have been renamed since, so comparing key hashes is not enough.
+	// A job (a long call that runs in slices) may have built unpublished changes to the container. Normally, such a job
+	// lists this key's hash. But if any of the job's keys has changed, the container may have been renamed from it, so
+	// assume that the job refers to the container.
 	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool {
 		return j.built && (j.changed.Load() || slices.Contains(j.hashes, k.Hash))
 	})

@@ -58,7 +58,7 @@ func (it item) hash() types.Container {
 	return v
 }
 
-// field returns a field's value, for a call that has not opened the hash.
+// field returns a live field's value. If c runs as a Job, it also lowers Job.until to the field's deadline.
 func (it item) field(c *Call, field []byte) (value []byte, ok bool) {
 	v := it.hash()
 	value, deadline, ok := getField(&v, field, c.Now)

@@ -25,6 +25,7 @@ const (
 	pacedEvents = 4096
 
 	// The keys are resampled every samplePeriod if 1/64 of them have changed, and every sampleAge in any case.
+	// A single change is enough after WantPrefixes, or if their memory has grown by a quarter.
 	samplePeriod Millis = 1000
 	sampleAge    Millis = 10_000
 	// A burst of changes can trigger extra samples within a period. Each one doubles the number of changes that the
@@ -62,7 +63,8 @@ type prefixSampler struct {
 	wanted        uint32 // the last value of shared.wanted that was served
 }
 
-// startCensus starts sampling if it has not started yet. The Space must have all owners.
+// startCensus starts sampling if it has not started yet. s must be the view of the whole keyspace, not that of one
+// shard actor.
 func (s *Space) startCensus() {
 	if s.stores[0].prefixes != nil {
 		return

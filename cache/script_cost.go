@@ -158,8 +158,8 @@ func (m meter) probes(k *Key, each Work) {
 		m.spend(it.extent().work(each) * sources)
 		return
 	}
-	// Charge only for opening the sources, and less if k has few elements. Otherwise the total could exceed the cost at
-	// earlier levels, even after the script engine's discount.
+	// Charge only for opening the sources, and less if k has few elements. Without that cap, the command could cost
+	// more than at earlier levels, even after the discount, and prices must never rise; see script.discountLevel.
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
 	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
@@ -268,8 +268,8 @@ const annexLevel = 6
 const renameWork = 2_000_000
 
 // rename charges for copying the value, because keys in different slots may belong to different shard actors on some
-// node. It charges nothing if both keys are in the same slot. It ignores the spread-keys setting, which may differ
-// between replicas before the first split.
+// node. It charges nothing if both keys are in the same slot. It uses Slot rather than Layout.Slot, which depends on
+// spread-keys, because that setting may differ between replicas before the first split.
 func (m meter) rename() {
 	keys := m.call.Keys
 	switch it, ok := m.space.find(m.call, &keys[0]); {

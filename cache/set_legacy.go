@@ -9,8 +9,9 @@ import (
 // make a set bare, but scripts in log entries of feature level 3 must still see the memory usage of a set with keys.
 // See types.Set.AddKeys.
 
-// addKeysForLegacy converts the bare sets used by a level 3 write into sets with keys. It stores them immediately,
-// because their blocks would be lost if the command changed nothing.
+// addKeysForLegacy converts the bare sets used by a level 3 write into sets with keys. It writes each converted set
+// back at once. The conversion allocates blocks, which would leak if the command then changed nothing and so did not
+// store the set.
 func (s *Space) addKeysForLegacy(c *Call) {
 	if !c.Below(legacyLevel + 1) {
 		return
