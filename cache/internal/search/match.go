@@ -70,8 +70,8 @@ func (p *pattern) matches(tag []byte) bool {
 }
 
 // matches reports whether a successfully indexed document satisfies n. The fields argument comes from the document's
-// record. Only the record and the vectors are consulted, so the answer is exact no matter which candidates the trees
-// supplied.
+// record. Only the document's key, record and vectors are consulted, so the answer is exact no matter which candidates
+// the trees supplied.
 func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	s.left -= termWork
 	switch n.op {
