@@ -44,7 +44,7 @@ type scout struct {
 type Plan struct {
 	Anchor  []byte // the first key used, unless the script scans before that
 	Pattern []byte // a scan pattern that can serve as the anchor, because all scans use its hash tag
-	Sweep   *Sweep // set only if the script may write, but does nothing unless its scans find keys
+	Sweep   *Sweep // set only if the script may write, and uses no key when its scans find nothing
 	// Scans is set if the script scans before it uses a key, and all of those scans start at cursor 0. It can then
 	// become a SingleSweep.
 	Scans bool

@@ -56,7 +56,8 @@ type query struct {
 func queryOf(site lua.Site) (q query, asks bool) {
 	q.name = site.Argument(0)
 	in := input{unknown: true}
-	// PUBSUB, INFO and LASTSAVE matter even if their reply is discarded, because they can fail below listenersLevel.
+	// PUBSUB, INFO and LASTSAVE, if named by a constant, matter even if their reply is discarded, because they can fail
+	// below listenersLevel.
 	if site.Dropped && !in.mayBe(constantForms(q.name), "pubsub", "info", "lastsave") {
 		return q, false
 	}
