@@ -47,7 +47,8 @@ type Pipeline struct {
 	executor *Executor
 	leads    bool
 	sealed   bool
-	// propose and confirm nothing until Retry or Lead, because a request was or would be rejected
+	// held pauses proposals and read confirmations until the next Retry or Lead. It is set when the log rejects one of
+	// them, or when this node cannot propose.
 	held   bool
 	clock  cache.Millis  // time of the newest entry that was proposed or applied
 	logged cache.Millis  // time of the newest entry that was applied
@@ -111,8 +112,8 @@ func (p *Pipeline) Add(r *Request) {
 	case r.Urgent:
 		p.writes.pushFront(r)
 	case p.Publishes && !p.Proposes() && !r.Batch.Whole && firstWrite(r.Batch) != r.Batch.First:
-		// A replicated node lost leadership in the middle of a batch. The sender forwards writes but not reads, so run
-		// the leading reads here.
+		// Publishes is set only in a replicated cluster. This node lost leadership in the middle of a batch. The sender
+		// forwards writes but not reads, so run the leading reads here.
 		r.until = firstWrite(r.Batch)
 		p.reads.Push(r)
 	case HasWrite(r.Batch):
@@ -134,7 +135,8 @@ func (p *Pipeline) Advance() {
 	}
 	p.endWait()
 	if p.idle() {
-		p.appendForwarded() // no transaction is waiting for the log to drain any more
+		// Receive holds back other nodes' entries while a WATCH transaction waits for the log to drain. It has drained.
+		p.appendForwarded()
 	}
 	if p.Cluster != nil {
 		p.confirm()
@@ -148,8 +150,9 @@ func (p *Pipeline) Advance() {
 	}
 }
 
-// Lead tells the Pipeline whether this node leads the log. If the node can no longer propose, writes that are not yet
-// in an entry go back to their senders. Writes that are in an entry wait for its outcome.
+// Lead tells the Pipeline whether this node leads the log. Paused reads go back to their senders. In a cluster, if the
+// node can no longer propose, so do the writes that are not yet in an entry. Writes that are in an entry wait for its
+// outcome.
 func (p *Pipeline) Lead(leads bool) {
 	p.rewind = 0
 	p.back.add(&p.sliced)
@@ -175,7 +178,9 @@ func (p *Pipeline) Retry() {
 		for q.first != nil && q.first.Batch.First.Now < oldest {
 			r := q.Pop()
 			if p.Submits {
-				r.last = nil // any entry that held its calls ended as Busy, so none of them will run
+				// Make fail report a definite failure, not Uncertain. Any entry that held these calls ended as Busy, so
+				// none of them will run.
+				r.last = nil
 			}
 			p.fail(r)
 		}
