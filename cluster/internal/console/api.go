@@ -18,8 +18,8 @@ const (
 	maxCommands = 128             // maximum commands per request
 	runTime     = 5 * time.Second // timeout for all of them; a command that is still waiting is aborted
 	bodyBytes   = 1 << 20         // maximum size of a JSON request body
-	// answerBytes limits the total size of one node's replies in /api/run and /api/look, and is the default limit for a
-	// single reply elsewhere. For a reply that does not fit, only its length is returned.
+	// answerBytes limits the total size of one node's replies in /api/run and /api/look, and is the default limit for
+	// one reply or pipeline elsewhere. For a reply that does not fit, only its length is returned.
 	answerBytes = 1 << 20
 	exactBelow  = int64(1) << 53 // JavaScript rounds larger numbers, so they are sent as strings
 )
@@ -264,7 +264,9 @@ func failure(text string) any { return map[string]string{"error": text} }
 // jsonValue converts a reply to a value for package json:
 //
 //	string           "text", or {"bytes": base64} if it is not UTF-8
-//	number           12, or "9007199254740993" if JavaScript would round it
+//	integer          12, or "9007199254740993" if JavaScript would round it
+//	double           1.5, or a string if it is not finite
+//	boolean          true or false
 //	error            {"error": "ERR text"}
 //	map              {"map": [[key, value], ...]}
 //	array, set       [...]
