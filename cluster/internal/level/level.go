@@ -77,7 +77,8 @@ const (
 	// the cluster's level, unless they connect through TLS.
 	Duplex = 5
 
-	// Hints don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's level.
+	// Hints tell other nodes which keys a node's clients have read or are blocked on; see package clienthints. They
+	// don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's level.
 	Hints = 5
 
 	// Broadcast adds sequence numbers and acknowledgements to published messages. Nodes use it as soon as all members
@@ -188,8 +189,9 @@ const (
 //
 //   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
 const (
-	// NetGrowth changes the effect of an entry whose memory bound is the sentinel 1, which means that memory is
-	// exhausted. A script that may fill a queue is rejected before it writes, and no other script is aborted.
+	// NetGrowth makes an entry's memory bound apply to net growth. A bound of 1 means that memory is exhausted. A
+	// script that seems to add jobs to a queue is then rejected before it writes, while other scripts may run; see
+	// cache.level9Budget.
 	NetGrowth = 9
 
 	FollowerLeases = 9 // followers request leases; an entry records whether its scripts only use declared keys
@@ -199,10 +201,10 @@ const (
 //
 //   - script.sweepLevel: each part of a sweep (see Sweeps) scans its own shard, and reports what it did
 //   - script.taggedSortLevel: SORT in a script on a sharded cluster can use patterns that stay in its key's slot
-//   - cache.admittedLevel: the budget never rejects a script, and leaves a little room for the scripts of an entry that
-//     has exceeded its bound
+//   - cache.admittedLevel: every script may start, however full the server is, and may add a little data even if its
+//     entry has already exceeded its memory bound
 const (
-	AdmittedScripts = 10 // an exhausted bound (see NetGrowth) only limits scripts to a small amount of memory
+	AdmittedScripts = 10 // when memory is exhausted, scripts get a small allowance instead of being rejected
 
 	Sweeps = 10 // a script without KEYS that scans and deletes runs once in each shard
 
@@ -215,7 +217,7 @@ const (
 
 // Level 11, of release 0.9.0.
 //
-//   - script.singleSweepLevel: the requests of a sweep that runs once (see SingleSweeps) may scan a single shard
+//   - script.singleSweepLevel: a request that a single sweep (see SingleSweeps) sends to a shard is allowed to scan it
 //   - streamcmd.exactRadixLevel: radix-tree-nodes of XINFO STREAM is exact even beyond 10,000 nodes
 //   - cache.editedStringLevel: snapshots hold a compressed string with its list of edits
 const (
@@ -225,8 +227,8 @@ const (
 	// their own replicas to deliver that entry's messages.
 	Pasts = 11
 
-	// HomeEvents don't affect entries, so any two nodes that support this level exchange them, whatever the cluster's
-	// level.
+	// HomeEvents are the home shard's keyspace events, delivered to every node; see package homeevents. They don't
+	// affect entries, so any two nodes that support this level exchange them, whatever the cluster's level.
 	HomeEvents = 11
 
 	ChainedTxns = 11 // a forwarded pipeline may contain transactions
