@@ -12,9 +12,9 @@ import (
 )
 
 // originActor sits between the shard actors and one origin. The origin may be slow or down, and a database that has
-// just restarted would collapse under all the loads that piled up, so shard actors never call it directly. They send
-// their loads (reads) and stores (write transactions) to this actor, whose circuit breaker fails them immediately
-// during an outage and ramps the traffic back up while the origin recovers.
+// just restarted would collapse under all the loads that piled up, so shard actors send their loads (reads) and stores
+// (write transactions) to this actor. Its circuit breaker fails them immediately during an outage, and ramps the
+// traffic back up while the origin recovers. The verify option's loads go to the driver directly; see verifier.
 //
 // Mailbox bounds: the shard actors limit the number of loads, and each load has at most one message in the mailbox.
 // Each writeQueue and each backlog has at most one store in flight. The breaker limits probes, and maxChecks limits

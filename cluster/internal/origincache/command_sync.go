@@ -54,9 +54,9 @@ func originSync(e *Engine, c Caller, call *cache.Call) {
 	w.start(cmp.Or(limit, handler.LongestWait))
 }
 
-// laterSynced is like Caller.LaterOr, but on ErrSyncMoved it makes the session route the command again. There are two
-// exceptions, in which the error becomes the reply. A command that covers only this node's shards would skip the shard
-// that has moved. A command that was forwarded, or is one part of a larger one, is retried by its sender.
+// laterSynced is like Caller.LaterOr, but on ErrSyncMoved it makes the session route the command again. The error
+// becomes the reply instead if the command covers only this node's shards (a retry would skip the shard that moved), or
+// if it was forwarded or is part of a larger command (its sender retries it).
 func (e *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
 	reply, began := c.Later(), e.sys.Elapsed()
 	followsLead := len(call.Args) > call.Cmd.FirstKey || c.Session().SyncsAllShards()

@@ -79,7 +79,8 @@
 //   - Within a shard, the writes of one command or transaction go into one store. The writes to one key reach the
 //     origin in order.
 //   - A client whose write may or may not have reached the origin receives UNKNOWN.
-//   - A new leader stores nothing while a store by the previous leader could still take effect. See writerFencing.
+//   - A new leader first makes the origin reject the previous leader's late stores. If the origin can't do that, the
+//     leader only waits for as long as a store can take. See writerFencing.
 //
 // # Write-behind
 //

@@ -103,8 +103,8 @@ func answerMessages(messages []message, b *Batch, others int) {
 }
 
 // forgetMessages removes the pub/sub messages from changes whose log entry has an unknown outcome, so that the retry
-// does not publish them twice. They are not lost: the leader either applies the first entry eventually, or loses
-// leadership and abandons the changes.
+// does not publish them twice. If this node stays the leader, it eventually applies the first entry, which publishes
+// them. Otherwise it abandons the changes. The messages' replies report 0 receivers.
 func (ld *loader) forgetMessages(changes []*origin.Change) {
 	for _, all := range changes {
 		c := ld.queues.changes[all]
@@ -161,8 +161,9 @@ func (s *Shard) installEnded(q *writeQueue, ran bool) {
 	s.loader.dispatch(q)
 }
 
-// commandOf returns the command that caches a value that its origin has accepted. If there is no memory for the value,
-// or another program may have changed the key since, the command deletes the key from the cache instead.
+// commandOf returns the command that caches a value that its origin has accepted. If the write deleted the key, there
+// is no memory for the value, or another program may have changed the key since, the command deletes the key from the
+// cache instead.
 func (s *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	key := v.key.Bytes
 	if v.Exists && !s.loader.table.Disputed(key) {
