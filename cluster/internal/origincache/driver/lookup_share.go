@@ -63,8 +63,8 @@ func (x *exchange) take(ids []lookups.ID, wait bool) (found []*lookups.Result, m
 }
 
 // beginSharing drops the results from earlier connections, because a server restored from a backup may reuse log
-// positions. If the origin has a get query and is followed by triggers, beginSharing also starts a barrier (see Feed),
-// whose token seeds changes.Stamps.
+// positions. Notifications from triggers have no log positions, so nodes number them from the last barrier token (see
+// changes.Stamps). If the origin uses triggers and has a get query, beginSharing starts a barrier to get a first token.
 func (o *Origin) beginSharing() {
 	x := o.exchange
 	if x == nil {
