@@ -11,6 +11,6 @@
 // # Design
 //
 // Only the columns that keys are built from are decoded. An event that we can't read, because it is compressed, too
-// large or of an unknown type, invalidates all keys that it may affect. So a new server feature costs cache misses, but
-// never causes a stale value.
+// large or of an unknown type, invalidates all keys that it may affect. So a new type of event causes cache misses
+// rather than stale values.
 package binlog
