@@ -40,7 +40,7 @@ const (
 	Text Kind = iota
 	Binary
 	Number
-	Bits // BIT: a number that the server doesn't parse from a string
+	Bits // BIT: a number, but the server doesn't parse a string as one, so a parameter needs a cast
 	JSON
 	Date
 	DateTime // DATETIME or TIMESTAMP
