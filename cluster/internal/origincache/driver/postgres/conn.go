@@ -44,7 +44,9 @@ func source(o *driver.Origin) pgwire.Source {
 	s := &o.Settings
 	name := strconv.Itoa(o.Index)
 	canonical := slices.ContainsFunc(o.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
-	if canonical { // derived dependencies can change, so one connection may need a name for each form
+	// An origin's derived dependencies can change at run time, so one connection may prepare both the canonical and the
+	// plain statements. They need different names.
+	if canonical {
 		name += "c"
 	}
 	return pgwire.Source{
@@ -227,9 +229,9 @@ func (c *conn) cancel(ctx context.Context) (alive bool) {
 	return true
 }
 
-// readBack sets Write.Row for the stored writes that have Write.Differs set. It loads their rows after the commit,
-// because the replies within a transaction must stay small; see pgwire.Stores. The writes remain stored even if this
-// fails.
+// readBack loads the row of each key that has a write with Differs set, and sets Row and Differs on all writes to that
+// key. It loads the rows after the commit, because the replies within a transaction must stay small; see pgwire.Stores.
+// The writes remain stored even if this fails.
 func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 	loads, places := &pgwire.Loads{Statements: ready}, map[string]int{}
 	for i := range s.Writes {

@@ -178,8 +178,8 @@ func (s *logSource) checkSlot() error {
 }
 
 // Guard implements driver.Source. It runs checkSlot, and then confirms the position that had been received before the
-// check. The check fails if the server counts us as a synchronous standby, so this order ensures that we never
-// acknowledge a commit in that role, even right after the server's settings change.
+// check. The check fails if the server counts us as a synchronous standby. This order keeps us from acknowledging a
+// commit that was made after the server gave us that role, even right after its settings change.
 //
 // Nothing else writes to the stream, so the server drops the slot if Guard stops running.
 func (s *logSource) Guard() error {
