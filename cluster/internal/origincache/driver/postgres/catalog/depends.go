@@ -25,7 +25,8 @@ type KeyType struct {
 	Padded bool   // it is a numeric that may have trailing decimal zeros; only set by ColumnQuery
 }
 
-// subquery wraps a user's query in parentheses. The query may end with a semicolon or a comment.
+// subquery wraps a user's query in parentheses. The query may end with a semicolon or a comment, but not with a
+// semicolon followed by a comment.
 func subquery(sql string) string { return "(" + strings.TrimRight(sql, "; \t\r\n") + "\n)" }
 
 // keyTypeOf returns an SQL expression for the KeyType of value.
@@ -105,8 +106,8 @@ func (r *Reads) Paths() []string {
 	return paths
 }
 
-// CheckKeyTypes returns an error unless a dependency's values are spelled the same as the query parameters that they
-// equal.
+// CheckKeyTypes returns an error if a dependency's value and the matching query parameter could be equal in SQL but
+// differ as text. A change would then fail to invalidate the right key.
 func (r *Reads) CheckKeyTypes(values []KeyType) error {
 	for i, value := range values[:min(len(values), len(r.Stars))] {
 		switch star := r.Stars[i]; {

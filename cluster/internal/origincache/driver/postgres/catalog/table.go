@@ -74,8 +74,8 @@ const (
 
 func (p *Part) hasIdentity() bool { return p.Full || len(p.Identity) > 0 }
 
-// mayBeFull reports whether REPLICA IDENTITY FULL is safe: it can't make an UPDATE fail under any publication, even
-// after an upgrade.
+// mayBeFull reports whether REPLICA IDENTITY FULL is safe: it can't make an UPDATE fail under any existing publication,
+// even after an upgrade.
 func (p *Part) mayBeFull() bool { return len(p.Generated) == 0 && !p.Listed }
 
 // identifies reports whether column is in the replica identity, so that the WAL has its old values.
