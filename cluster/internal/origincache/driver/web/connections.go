@@ -14,8 +14,8 @@ import (
 
 // net/http reuses a connection for as long as it has requests, so an origin would never notice that its host name has a
 // new address. We therefore resolve the name periodically. If an address in use is no longer listed, we replace all
-// connections at once, so that a load can't reach the old server after a write to the new one. If the name can't be
-// resolved, the connections are kept.
+// connections at once. Until that lookup, requests may reach either server, so a load from the old one may miss a write
+// to the new one. If the name can't be resolved, the connections are kept.
 const (
 	lookupPeriod = 15 * time.Second
 	// maxAge is when connections are replaced even if the name resolves as before, since a proxy may hide the address.

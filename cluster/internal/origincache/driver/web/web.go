@@ -178,8 +178,8 @@ func outcome(reply *http.Response) (exists bool, err error) {
 // discard drains a short body, so that the connection can be reused.
 func discard(reply *http.Response) { _, _ = io.CopyN(io.Discard, reply.Body, 4<<10) }
 
-// Check implements origin.Checker. It sends HEAD for a real key, because other paths may not exist, or may be answered
-// by a proxy in front of the service.
+// Check implements origin.Checker. It requests a real key, because other paths may not exist, or may be answered by a
+// proxy in front of the service. It uses HEAD, and falls back to GET if the service rejects HEAD.
 func (o *webOrigin) Check(key origin.Key, done func(error)) {
 	go func() { done(o.check(key)) }()
 }
