@@ -42,7 +42,8 @@ func UnorderedIn(query string, allRows bool) Unordered {
 }
 
 // Digest returns the same digest for values that differ only where the order is unspecified. A string value is passed
-// in text, and a list's elements or a hash's field-value pairs in elements.
+// in text, and a list's elements or a hash's field-value pairs in elements. The order of elements is always ignored,
+// even for a list from a query with ORDER BY.
 func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	var rows []json.RawMessage
 	if text != nil && (!u.Rows || json.Unmarshal(text, &rows) != nil) {
@@ -52,7 +53,7 @@ func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	for _, e := range elements {
 		parts = append(parts, fmt.Sprintf("%q%q", u.normalize(e[0]), u.normalize(e[1])))
 	}
-	if u.Rows || elements != nil { // a hash's fields have no order
+	if u.Rows || elements != nil { // a hash's fields have no order, and a list looks the same here
 		slices.Sort(parts)
 	}
 	return sha1.Sum(fmt.Appendf(nil, "%q", parts))
