@@ -110,8 +110,8 @@ func (j *job) openDump(ctx context.Context) (*os.File, error) {
 	return os.Open(path)
 }
 
-// prepare restores the shard layout, users and settings from the manifest. It waits for the nodes to join first,
-// because they may need the current passwords to do so.
+// prepare restores the replication factor and sharded mode (see restoreShape), the users and the settings from the
+// manifest. It waits for the nodes to join first, because they may need the current passwords to do so.
 func (j *job) prepare(ctx context.Context) error {
 	choice, err := readChoice(j.Config)
 	if err != nil {
