@@ -98,8 +98,9 @@ func (o *output) include(write func(io.Writer) error, p *progress) error {
 	return part.Close()
 }
 
-// commit finishes the file and writes its manifest. The manifest is put in place first, so that no server starts
-// without its users. dir is the path of one of the recovered directories.
+// commit finishes the file and writes its manifest. The manifest holds the ACL users, so it is put in place first: a
+// server must not find the RDB file without it. dir is one of the recovered directories. When run as root, commit gives
+// both files to the owner of dir.
 func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 	m, err := o.seal()
 	if err != nil {

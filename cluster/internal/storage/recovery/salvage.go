@@ -13,9 +13,9 @@ import (
 	"duva/persist/vfs"
 )
 
-// There are three ways to salvage a damaged RDB file. A single flipped bit can be located from the file's checksum,
-// even in a length or a dictionary. For other damage, each compressed value with a bad checksum is skipped. If the next
-// item cannot be found, the file is truncated there.
+// A damaged RDB file is salvaged in three ways, none of which modifies it. A single flipped bit is located from the
+// file's checksum and corrected, even if it is in a length field or a compression dictionary. For other damage, each
+// compressed value with a bad checksum is skipped. If the next item cannot be found, the rest of the file is ignored.
 
 // maxNamed is the number of lost keys that the report lists for each file. The rest are only counted.
 const maxNamed = 1000
