@@ -81,8 +81,8 @@ func (l *loop) dismiss(g *guest, end error) {
 	g.left <- end
 }
 
-// hear reads a peer's frames and delivers them to the node. If the peer has hung up, the connection's goroutine reads
-// the rest.
+// hear reads a peer's frames and delivers them to the node. If the peer has hung up, or the next frame exceeds
+// loopedFrame, the connection's goroutine reads the rest.
 func (l *loop) hear(g *guest, events uint32) {
 	for range guestReads {
 		if events != syscall.EPOLLIN || g.input.Awaited() > loopedFrame {

@@ -96,8 +96,8 @@ func (s *Sentinel) Start(n *node.Node) {
 	}
 }
 
-// admit serves or rejects a new connection. The port is limited to a quarter of maxclients (but at least 16), to leave
-// file descriptors for the other ports.
+// admit serves or rejects a new connection. The port is limited to a quarter of maxclients (at least 16, and 10,000 if
+// maxclients is 0), to leave file descriptors for the other ports.
 func (s *Sentinel) admit(n *node.Node, nc net.Conn) {
 	refusal := n.Admit(nc.RemoteAddr().String())
 	if refusal == "" && !s.enter(nc, max(16, cmp.Or(n.Config().MaxClients, 40_000)/4)) {
