@@ -39,9 +39,9 @@ type excess struct {
 	start int64 // baseline for share: the node's free memory minus the log's total growth, when the excess began
 }
 
-// share returns how many bytes one log's writes may use now. The log may grow by as much as the node's free memory has
-// risen since the excess began, so the node's usage keeps falling. A single log thus gets half of the memory that the
-// node frees. free is negative, and grown is the result of quota.Ledger.Grown.
+// share returns how many bytes one log's writes may use now. In total, a log may use up to half of the memory that the
+// node has freed since the excess began, so the node's usage keeps falling. free is negative, and grown is the result
+// of quota.Ledger.Grown.
 func (e *excess) share(limit, free, grown int64) int64 {
 	if e.limit != limit {
 		*e = excess{limit: limit, start: free - grown}

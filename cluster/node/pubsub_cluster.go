@@ -105,8 +105,8 @@ func (b *broadcaster) usesHub() bool { return b.hub != nil && !b.audience.Older 
 // nil, it receives the total across all nodes (see broadcast.Hub.Publish).
 func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
 	m.Stream, m.Number = b.stream, b.sent.Last+1
-	// The messages that m depends on may not have been delivered here yet, which would delay m. Its send time then
-	// shows whether a later message has overtaken it (see broadcast.Lead).
+	// The Merger holds m back until the messages that it depends on have been delivered here. Record the send time,
+	// which shows whether a later message has overtaken m in the meantime (see broadcast.Lead).
 	if m.Causes = b.followed; len(m.Causes) > 0 {
 		m.Sent = b.actor.node.sys.Elapsed()
 	}
@@ -240,9 +240,9 @@ func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p)
 // Coming implements broadcast.Ports.
 func (b *broadcaster) Coming(p broadcast.Place) bool { return b.merger.Coming(p) }
 
-// Replicates implements broadcast.Subscribers. A true result lets messages wait for the local replica. Below
-// level.Pasts it returns false, because older releases stop attaching a message's causal dependencies after a time that
-// such a wait could exceed.
+// Replicates implements broadcast.Subscribers. A true result lets messages wait for the local replica. It is false
+// below level.Pasts: older releases attach a message's causal dependencies only for a limited time, and the wait could
+// last longer.
 func (b *broadcaster) Replicates(shard uint32) bool {
 	routes := b.actor.node.shared.Routes()
 	if routes == nil || routes.Level < level.Pasts || int(shard) >= len(routes.Shards) {
