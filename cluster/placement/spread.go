@@ -31,8 +31,8 @@ type offer struct {
 	to    nodes
 }
 
-// spread moves load from the most loaded node to the least loaded one until they differ by less than 2, or nothing more
-// can move. If no shard can move directly between the two, load is passed along a path of intermediate nodes.
+// spread moves load until no node can pass any to a node whose load is lower by 2 or more. It starts with the most
+// loaded nodes. If no shard can move directly between two nodes, load is passed along a path of intermediate nodes.
 func (p *plan) spread(load []int, f flow) {
 	if len(load) == 0 || slices.Max(load)-slices.Min(load) < 2 {
 		return
