@@ -116,8 +116,8 @@ func (g *group) receive(in *raft.Input) {
 // and the leader resends it.
 //
 // Short commands may use part of the reserve, so that deletions commit even if the leader has a little more space than
-// this node. The rest is kept for a message that empties the state, because this node may be the leader after the next
-// restart, and must then be able to append such an entry itself.
+// this node. They must not use all of it: a command that empties the state, such as FLUSHALL, must still fit, whether
+// it comes from the leader or this node is the leader after its next restart.
 func (d *driver) hasRoomFor(m *raft.Message) bool {
 	bytes := int64(0)
 	for i := range m.Entries {
