@@ -141,9 +141,9 @@ func (r *Round) addLeg(shard int) *Leg {
 // leg ties up a connection.
 const longLegs = 8
 
-// NewLeg adds a leg for batch n after Reroute has asked to forward it, so that the batch stays pipelined. This applies
-// after a shard split, once per batch and split, and in long rounds. NewLeg returns nil if the commands must be
-// forwarded one at a time.
+// NewLeg adds a leg for batch n after Reroute has asked to forward it, so that the batch stays pipelined. It does so in
+// two cases: for a batch that a shard split has just regrouped, and in a long round with fewer than longLegs legs.
+// Otherwise, or if a command can't join a leg, it returns nil, and the commands must be forwarded one at a time.
 func (s *Session) NewLeg(r *Round, n int) *Leg {
 	if !slices.Contains(r.legs.regrouped, n) && (len(r.calls) <= maxCalls || len(r.legs.all) >= longLegs) {
 		return nil
@@ -242,9 +242,9 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 	b.Ran++
 }
 
-// Spill continues a leg after Resume has returned one of its batches. A long reply is streamed directly to out as it
-// arrives. starved means that the leg needs more input. The caller must then read from the connection, append the bytes
-// to the returned slice, and pass the result to Absorb.
+// Spill is called when the round's next reply must come from this leg (see Round.Resume). If that reply is long, Spill
+// streams the bytes received so far to out. If starved is true, the caller must read from the connection, append the
+// bytes to unused, and pass the result to Absorb.
 func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 	r := l.round
 	for n, leg := range r.legs.byBatch {
@@ -257,7 +257,7 @@ func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 		return l.buffer, true
 	}
 	n, done, _ := l.scanner.Scan(l.buffer)
-	// The reply to EXEC starts at the transaction's header call.
+	// Stream the reply only if it is next in the client's order, or continues the reply to a pipelined EXEC.
 	due := l.calls[l.next] == r.emitted || r.continuesExec(l.calls[l.next])
 	if due && !r.calls[r.emitted].silent {
 		out.Raw(l.buffer[:n])

@@ -77,8 +77,8 @@ func (s *Session) ordersShards() bool {
 	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load() && s.division == nil
 }
 
-// keepsOrder reports whether a command for target can join the round without breaking pipeline order. If so, it updates
-// r.traits.
+// keepsOrder reports whether a command for target can join the round without breaking pipeline order. If so, it adds
+// the command's traits to r.traits. In a cluster, it only ever adds unbounded and unordered.
 func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
 	if (cmd.Handler != nil || r.traits&unbounded != 0) && !s.keepsTTLs(r, target, cmd, args) {
 		return false
@@ -128,8 +128,8 @@ func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte)
 	return true
 }
 
-// writesSpreadKeys reports whether a command is a plain write whose keys all match spread-keys. A key that a hash tag
-// keeps in the home shard does not qualify, because it may be a job queue.
+// writesSpreadKeys reports whether a command is a plain write whose keys all match spread-keys. A key with a hash tag
+// is matched by its tag, so writes to keys that are tagged into the home shard, such as job queues, keep their order.
 func (sh *Shared) writesSpreadKeys(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Flags&cache.Write != 0 && !runsScript(cmd) && sh.separableOn(cmd, args, (*cache.Layout).Spreads)
 }
@@ -162,7 +162,7 @@ func (sh *Shared) scriptTraits(p *script.Script) traits {
 	}
 	t := acts
 	for _, cmd := range p.Commands {
-		if cmd.Has(cache.GetsField) { // scripts copy strings too, so HGET costs no more than GET
+		if cmd.Has(cache.GetsField) { // in a script, GET and HGET both copy their value, so treat HGET like GET
 			t |= fetches
 		} else {
 			t |= sh.traits[cmd.ID]

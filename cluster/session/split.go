@@ -10,10 +10,10 @@ import (
 // A round (a group of commands that run together) is built using the layout in its routes. A shard that has since split
 // returns its batches unexecuted. Once the routes include the child shards, Reroute passes the commands on to them:
 //
-//	commands with keys    get one batch per child, in order
-//	a transaction         moves to the child with its slot, or is aborted if the client watches keys
-//	FLUSHALL              is repeated for each child
-//	a part                gets errSplit if no single child can run it, and its division plans it again
+//	commands with keys              get one batch per child, in order
+//	a transaction                   moves to the child with its slot, or is aborted if the client watches keys
+//	FLUSHALL                        is repeated for each child
+//	part of a multi-shard command   gets errSplit if no single child can run it, and is planned again; see division
 
 // errSplit rejects a command that was planned for a different set of shards than the routes have. Clients normally do
 // not see it, because the division or the forwarding node plans the command again.
@@ -48,8 +48,9 @@ func (to *Routes) HasSplit() bool {
 	return to != nil && to.Layout != nil && to.Layout.Numbers() > to.Layout.Shards
 }
 
-// Keeps reports whether this node leads a shard's slots, or led them until a split and they have no new leader yet. A
-// child that the keyspace has, but the routes do not, counts as its parent. Keeps is false for a shard that has split.
+// Keeps reports whether this node leads shard, or led its parent and shard has no leader yet. If this node has applied
+// a split that the routes don't show yet, a child is looked up as its parent. Once the routes show the split, Keeps is
+// false for the parent.
 func (to *Routes) Keeps(shard int) bool {
 	if to.Layout != nil {
 		shard = min(shard, to.Layout.Shard(to.Layout.FirstSlot(shard))) // ancestors have lower numbers
@@ -130,7 +131,9 @@ func (s *Session) regroup(r *Round, n int) {
 		default:
 			by = r.addTarget(shard)
 		}
-		if ordered { // no pipelined forwarding, because each leg would tie up a connection until the round ends
+		// To keep the order, start a new batch whenever the shard changes. Such batches get no legs (pipelined
+		// forwarding), because each leg would tie up a connection until the round ends.
+		if ordered {
 			clear(byShard)
 		} else if !known {
 			r.legs.regrouped = append(r.legs.regrouped, by)
