@@ -237,18 +237,26 @@ func TestScenarioMessagesAreCounted(t *testing.T) {
 	})
 }
 
-// After a leader dies, each survivor logs the failover once.
+// After a leader dies, each survivor logs one failover for each node that takes over some of its shards.
 func TestScenarioTheLogNamesTheNextLeaders(t *testing.T) {
 	const message = "log: failover: a new leader won the election"
 	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
 		assert.Zero(t, w.labels[message], "balancing the leaders is not a failover")
-		for i, power := range []bool{false, true} {
+		want := 0
+		for _, power := range []bool{false, true} {
 			old := w.leaderOf(0)
+			orphans := slices.DeleteFunc([]int{0, 1, 2}, func(shard int) bool { return w.leaderOf(shard) != old })
 			old.crash(power)
-			w.Await("both survivors log the failover", restWithin, func() bool { return w.labels[message] >= 2*(i+1) })
+			successors := map[*server]bool{}
+			for _, shard := range orphans {
+				w.Await("the shard has a new leader", restWithin, func() bool { return w.leaderOf(shard) != nil })
+				successors[w.leaderOf(shard)] = true
+			}
+			want += 2 * len(successors)
+			w.Await("both survivors log the failover", restWithin, func() bool { return w.labels[message] >= want })
 			old.start()
 			w.until(restWithin, w.unrest)
-			assert.Equal(t, 2*(i+1), w.labels[message])
+			assert.Equal(t, want, w.labels[message])
 		}
 	})
 }
