@@ -120,7 +120,7 @@ func TestForwardedTransactions(t *testing.T) {
 
 func TestAbandonEndsTheCommandsForASilentNode(t *testing.T) {
 	a, silent := newTestPeer(t, 1), listenAnywhere(t)
-	ended := make(chan error)
+	ended := make(chan error, 1) // so that a late callback cannot block the cleanup
 	a.Forward(silent.Addr().String(), 2, resp.AppendCommandString(nil, "PING"), false, func(_ []byte, _ bool, err error) { ended <- err })
 	conn, err := silent.Accept()
 	require.NoError(t, err)
