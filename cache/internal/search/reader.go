@@ -292,10 +292,12 @@ func (r *Reader) formatWhole(text []byte, f float64) []byte {
 		return text
 	}
 	n := int64(f)
-	if math.Abs(f) >= 1<<53 { // f may be rounded, so prefer the stored digits
+	if !bytes.ContainsAny(text, "eE") { // f may be rounded, so prefer the stored digits
 		digits, fraction, _ := bytes.Cut(text, []byte("."))
-		exact, err := strconv.ParseInt(string(digits), 10, 64)
-		if err == nil && len(bytes.Trim(fraction, "0")) == 0 {
+		if len(bytes.Trim(fraction, "0")) > 0 {
+			return text
+		}
+		if exact, err := strconv.ParseInt(string(digits), 10, 64); err == nil {
 			n = exact
 		}
 	}
