@@ -230,6 +230,23 @@ func TestScenarioANodeWithoutAMajorityServesNoReplica(t *testing.T) {
 	})
 }
 
+func TestScenarioALaggingFollowerServesNoStaleFullSync(t *testing.T) {
+	p := threeAsOne
+	p.Reads = "local"
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		lagging := followers[0]
+		w.net.clogs[wire{leader.number, lagging.number}] = 5 * time.Second // heartbeats still arrive on time
+		require.Equal(t, "+OK", w.talk(leader).say("SET acknowledged 1"))
+		check := func(f *fullSync) { assert.Contains(t, string(f.dump), "acknowledged") }
+		w.syncWith(lagging, check) // the follower may also refuse
+		w.pass(10 * time.Second)
+		w.net.heal()
+		w.until(restWithin, w.unrest)
+		check(w.follow(t, lagging))
+	})
+}
+
 func TestScenarioAShardedClusterRefusesReplicas(t *testing.T) {
 	runQuiet(t, Plan{Servers: 1, Shards: 2, Factor: 1}, func(t *testing.T, w *World) {
 		c := w.talk(w.servers[0])
