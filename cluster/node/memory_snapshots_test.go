@@ -59,9 +59,10 @@ func (c *fullCache) do(args ...string) string {
 	var out resp.Reply
 	c.client.Feed(resp.AppendCommandString(nil, args...))
 	for c.client.Start() == Running {
-		for c.client.Wait() && !c.client.Finished() {
+		for more := true; more; more = c.client.Emit(&out) { // a write may need a second attempt to make room
+			for c.client.Wait() && !c.client.Finished() {
+			}
 		}
-		require.False(c.t, c.client.Emit(&out))
 	}
 	return string(out.Bytes())
 }
