@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/cluster/internal/crossnode/quota"
 )
 
 // pass lets time pass, and ends all timers.
@@ -128,4 +130,15 @@ func TestEntriesUnderWayHaveLimitsBesideTheirNumber(t *testing.T) {
 	r.Hook = &locks{}
 	r.trickle(6, "incr k%d")
 	assert.Len(t, r.proposals, 1, "a Hook")
+}
+
+func TestNoEntryJoinsOneWhoseGrowthIsUnknown(t *testing.T) {
+	for command, want := range map[string]int{"incr first": UnderWay, "restore first 0 payload": 1} {
+		l := &tightLog{replica: newDistant(4*ms, 0)}
+		l.room = quota.Room{Credit: 1 << 30, Reach: 1 << 30, Limit: 1 << 30, Slack: SmallWrite}
+		l.Log = l
+		l.send(command)
+		l.trickle(6, "incr k%d")
+		assert.Len(t, l.proposals, want, command)
+	}
 }
