@@ -158,23 +158,38 @@ func (r *Reader) add(f *field, value []byte) (err error) {
 	return nil
 }
 
-// find returns the matches of a location in the open document.
-func (r *Reader) find(l *location) ([]jsondoc.Match, error) {
+// find returns the matches of a location in the open document, and reports whether it used the fallback path.
+func (r *Reader) find(l *location) (matches []jsondoc.Match, usedFallback bool, err error) {
 	if r.value.Type != JSON {
-		return nil, nil
+		return nil, false, nil
 	}
 	r.json.Begin(len(r.value.JSON))
-	matches, err := r.json.Find(l.path, r.value.JSON)
-	if len(matches) == 0 && err == nil && l.fallback != nil {
-		return r.json.Find(l.fallback, r.value.JSON)
+	matches, err = r.json.Find(l.path, r.value.JSON)
+	if len(matches) > 0 || err != nil || l.fallback == nil {
+		return matches, false, err
 	}
-	return matches, err
+	matches, err = r.json.Find(l.fallback, r.value.JSON)
+	return matches, true, err
 }
 
-// readJSONField reads every match of the field's path. It skips nulls, and flattens arrays other than vectors by one
-// level.
+// readJSONField reads every match of the field's path.
+//
+// An invalid value at the fallback path counts as missing. Version 1.0.0 ignores that path, so an error would remove
+// documents from an existing index during an upgrade.
 func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
-	matches, err := r.find(&f.location)
+	matches, usedFallback, err := r.find(&f.location)
+	if err == nil {
+		present, err = r.addMatches(f, matches, v)
+	}
+	if err != nil && usedFallback {
+		*v = (*v)[:0]
+		return false, nil
+	}
+	return present, err
+}
+
+// addMatches adds the values of a JSON field. It skips nulls, and flattens arrays other than vectors by one level.
+func (r *Reader) addMatches(f *field, matches []jsondoc.Match, v *[]float32) (present bool, err error) {
 	for i := 0; i < len(matches) && err == nil; i++ {
 		value := matches[i].In(r.value.JSON)
 		switch {
@@ -258,7 +273,7 @@ func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
 		}
 		return value, ok, nil
 	}
-	matches, err := r.find(l)
+	matches, _, err := r.find(l)
 	if len(matches) == 0 {
 		return nil, false, err
 	}
@@ -286,29 +301,52 @@ func (r *Reader) foundNumber(c *column) bool {
 }
 
 // formatWhole formats a whole number as an integer, as Redis does: 1999.0 becomes 1999. text is the stored form of f.
-// It is returned unchanged if f has a fraction or does not fit an int64. The result is valid until the next call.
+// It is returned unchanged if it has a fraction or does not fit an int64. The result is valid until the next call.
 func (r *Reader) formatWhole(text []byte, f float64) []byte {
 	if f != math.Trunc(f) || math.Abs(f) >= 1<<63 {
 		return text
 	}
-	n := int64(f)
-	if !bytes.ContainsAny(text, "eE") { // f may be rounded, so prefer the stored digits
-		digits, fraction, _ := bytes.Cut(text, []byte("."))
-		if len(bytes.Trim(fraction, "0")) > 0 {
-			return text
-		}
-		if exact, err := strconv.ParseInt(string(digits), 10, 64); err == nil {
-			n = exact
-		}
+	n, ok := parseWhole(text) // f may be rounded, so use the stored digits
+	if !ok {
+		return text
 	}
 	r.digits = strconv.AppendInt(r.digits[:0], n, 10)
 	return r.digits
 }
 
+// parseWhole returns the exact value of a decimal number, or false if it has a fraction. The number must be valid and
+// within the range of an int64.
+func parseWhole(text []byte) (n int64, ok bool) {
+	mantissa, exponent := bytes.TrimLeft(text, "+-"), int64(0)
+	if i := bytes.IndexAny(mantissa, "eE"); i >= 0 {
+		exponent, _ = strconv.ParseInt(string(mantissa[i+1:]), 10, 32) // saturates if out of range
+		mantissa = mantissa[:i]
+	}
+	integer, _, _ := bytes.Cut(mantissa, []byte("."))
+	places := int64(len(integer)) + exponent // digits left before the decimal point
+	for _, c := range mantissa {
+		switch {
+		case c == '.':
+		case places > 0:
+			n = 10*n + int64(c-'0')
+			places--
+		case c != '0':
+			return 0, false
+		}
+	}
+	for ; places > 0 && n != 0; places-- {
+		n *= 10
+	}
+	if text[0] == '-' {
+		n = -n
+	}
+	return n, true
+}
+
 // all returns a JSON array of all the matches at l. In dialect 3 and later, replies contain this array instead of the
 // first match.
 func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
-	matches, err := r.find(l)
+	matches, _, err := r.find(l)
 	value = append(value, '[')
 	for _, m := range matches {
 		value = append(append(value, m.In(r.value.JSON)...), ',')

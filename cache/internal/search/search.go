@@ -367,7 +367,7 @@ func (s *Search) addSortKey(h *hit) {
 	default:
 		f, r := &q.def.fields[q.sortField], s.scan.reader
 		r.open(h.key)
-		value, ok, _ := r.first(&f.location) // the path was evaluated without error at indexing time
+		value, ok, _ := r.first(&f.location) // an error leaves the hit without a sort key
 		if ok && value != nil {
 			h.text, h.sortable = f.sortText(value), true
 		}
