@@ -82,11 +82,12 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 		var d float32
 		d, ok = s.distance(c.distance, h.doc)
 		value = strconv.AppendFloat(nil, float64(d), 'g', 12, 64)
+	case r.ignores(c.declared):
 	case c.path != nil && s.q.dialect >= 3:
 		value, ok, err = r.all(&c.location)
 	default:
 		value, ok, err = r.first(&c.location)
-		if kind, number := kindOf(value, r.foundNumber(c)); kind == aggregate.Number {
+		if kind, number := kindOf(value, r.foundNumber(c)); kind == aggregate.Number && c.formatsNumbers() {
 			value = r.formatWhole(value, number)
 		}
 	}

@@ -51,7 +51,8 @@ type Reader struct {
 	timer     int64       // earliest expiration time of the key and its indexed fields, or 0
 
 	data, tag, stem    []byte
-	digits             []byte // the result of formatWhole
+	digits             []byte    // the result of formatWhole
+	components         []float32 // a vector that Reader.ignores is checking
 	oldWords, newWords []posting
 	oldKeys, newKeys   []uint64
 }
@@ -82,7 +83,9 @@ func (r *Reader) read(d *Definition, key []byte) error {
 			read = r.readJSONField
 		}
 		present, err := read(f, &r.vectors[i])
-		if err != nil {
+		if errors.Is(err, errBadFallback) {
+			present, r.vectors[i] = false, r.vectors[i][:0]
+		} else if err != nil {
 			r.record = r.record[:head]
 			return fmt.Errorf("field %s: %w", quoted(f.name), err)
 		}
@@ -98,6 +101,10 @@ var (
 	errNotVector = errors.New("the value is not an array of numbers")
 	errTooLong   = fmt.Errorf("the indexed values of the key have more than %d MiB", maxRecordBytes>>20)
 )
+
+// errBadFallback means that the value at a field's fallback path cannot be indexed. Both the index and queries treat
+// the field as missing. Version 1.0.0 ignores that path, so any failure would break an existing index on upgrade.
+var errBadFallback = errors.New("the value at the fallback path is invalid")
 
 func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error) {
 	value, deadline, ok := r.Source.Field(f.identifier)
@@ -173,19 +180,25 @@ func (r *Reader) find(l *location) (matches []jsondoc.Match, usedFallback bool, 
 }
 
 // readJSONField reads every match of the field's path.
-//
-// An invalid value at the fallback path counts as missing. Version 1.0.0 ignores that path, so an error would remove
-// documents from an existing index during an upgrade.
 func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
 	matches, usedFallback, err := r.find(&f.location)
 	if err == nil {
 		present, err = r.addMatches(f, matches, v)
 	}
 	if err != nil && usedFallback {
-		*v = (*v)[:0]
-		return false, nil
+		return false, errBadFallback
 	}
 	return present, err
+}
+
+// ignores reports whether a query must treat a field of the open key as missing; see errBadFallback. f may be nil.
+func (r *Reader) ignores(f *field) bool {
+	if f == nil || f.fallback == nil {
+		return false
+	}
+	r.record, r.data, r.components = r.record[:0], r.data[:0], r.components[:0]
+	_, err := r.readJSONField(f, &r.components)
+	return errors.Is(err, errBadFallback)
 }
 
 // addMatches adds the values of a JSON field. It skips nulls, and flattens arrays other than vectors by one level.

@@ -61,11 +61,16 @@ type column struct {
 	whole    bool // all fields of a hash
 	key      bool // the key name
 	location
+	declared *field // the column's field in the schema, or nil
 
 	numeric, tag bool // the column is a NUMERIC or a TAG field of the schema
 	field        int  // index in the schema, if numeric or tag is set
 	allMatches   bool // load all matches of the path, not just the first
 }
+
+// formatsNumbers reports whether Reader.formatWhole applies to the column. In a TAG or TEXT field, a number keeps the
+// form under which it is indexed.
+func (c *column) formatsNumbers() bool { return c.numeric || c.declared == nil }
 
 // options holds the FT.SEARCH options that are applied after the query is parsed. The query itself can be parsed only
 // once the other options are known.
@@ -284,7 +289,7 @@ func (q *request) column(a *arguments, source, name string) (c column, exists bo
 	case c.distance != none:
 	case field != none:
 		c.location, c.numeric, c.field = q.def.fields[field].location, q.def.fields[field].typ == numericField, field
-		c.tag = q.def.fields[field].typ == tagField
+		c.tag, c.declared = q.def.fields[field].typ == tagField, &q.def.fields[field]
 	case source == "__key":
 		c.key, q.revised = true, true
 	case q.def.on == Hash || strings.HasPrefix(source, "$"):

@@ -203,13 +203,15 @@ func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 		var d float32
 		d, ok = s.distance(c.distance, doc)
 		v.Kind, v.Number = aggregate.Number, float64(d)
+	case r.ignores(c.declared):
+		ok = false
 	case c.allMatches:
 		v.Kind = aggregate.Text
 		v.Text, ok, err = r.all(&c.location)
 	default:
 		v.Text, ok, err = r.first(&c.location)
 		v.Kind, v.Number = kindOf(v.Text, r.foundNumber(c))
-		if v.Kind == aggregate.Number && !s.q.loadsHash {
+		if v.Kind == aggregate.Number && c.formatsNumbers() && !s.q.loadsHash {
 			v.Text = r.formatWhole(v.Text, v.Number)
 		}
 	}

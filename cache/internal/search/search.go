@@ -367,8 +367,9 @@ func (s *Search) addSortKey(h *hit) {
 	default:
 		f, r := &q.def.fields[q.sortField], s.scan.reader
 		r.open(h.key)
-		value, ok, _ := r.first(&f.location) // an error leaves the hit without a sort key
-		if ok && value != nil {
+		ignored := r.ignores(f)
+		value, ok, _ := r.first(&f.location) // unless ignored, the path was evaluated without error at indexing time
+		if ok && value != nil && !ignored {
 			h.text, h.sortable = f.sortText(value), true
 		}
 		s.left -= lookupWork + len(value) + len(r.value.JSON)/2
