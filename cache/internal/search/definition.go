@@ -274,6 +274,16 @@ func (d *Definition) locate(a *arguments, identifier string) location {
 	return l
 }
 
+// fieldAt returns the first field that reads the given hash field or JSON path, or nil if there is none.
+func (d *Definition) fieldAt(identifier string) *field {
+	for i := range d.fields {
+		if string(d.fields[i].identifier) == identifier {
+			return &d.fields[i]
+		}
+	}
+	return nil
+}
+
 // fallbackFor returns $.city for a path such as $city, and nil for any other path.
 //
 // In a Redis index, $city means $.city, whereas JSON.GET reads it as the member named "$city". Existing indexes may

@@ -61,7 +61,7 @@ type column struct {
 	whole    bool // all fields of a hash
 	key      bool // the key name
 	location
-	declared *field // the column's field in the schema, or nil
+	declared *field // the schema field that the column refers to, by name or by location; nil if there is none
 
 	numeric, tag bool // the column is a NUMERIC or a TAG field of the schema
 	field        int  // index in the schema, if numeric or tag is set
@@ -70,7 +70,7 @@ type column struct {
 
 // formatsNumbers reports whether Reader.formatWhole applies to the column. In a TAG or TEXT field, a number keeps the
 // form under which it is indexed.
-func (c *column) formatsNumbers() bool { return c.numeric || c.declared == nil }
+func (c *column) formatsNumbers() bool { return c.declared == nil || c.declared.typ == numericField }
 
 // options holds the FT.SEARCH options that are applied after the query is parsed. The query itself can be parsed only
 // once the other options are known.
@@ -293,7 +293,7 @@ func (q *request) column(a *arguments, source, name string) (c column, exists bo
 	case source == "__key":
 		c.key, q.revised = true, true
 	case q.def.on == Hash || strings.HasPrefix(source, "$"):
-		c.location = q.def.locate(a, source)
+		c.location, c.declared = q.def.locate(a, source), q.def.fieldAt(source)
 	default:
 		return c, false
 	}
