@@ -379,6 +379,17 @@ func TestALargeHashIsIndexedWhenItsLastPartIsLoaded(t *testing.T) {
 	}
 }
 
+func TestAPathWithoutADotNeverMakesADocumentTooLargeToIndex(t *testing.T) {
+	ic, text := newIndexClient(t, 1), strings.Repeat("x", 5<<20)
+	ic.must(strings.Fields("FT.CREATE dotless ON JSON SCHEMA $a AS a TEXT $.b AS b TEXT $.t AS t TAG")...)
+	ic.must(strings.Fields("FT.CREATE dotted ON JSON SCHEMA $.a AS a TEXT $.b AS b TEXT $.t AS t TAG")...)
+	ic.must("JSON.SET", "large", "$", `{"a":"`+text+`","b":"`+text+`","t":"red"}`)
+	ic.must("JSON.SET", "small", "$", `{"a":"tea"}`)
+	assert.Equal(t, "*2\r\n:1\r\n$5\r\nlarge\r\n", ic.do("FT.SEARCH", "dotless", "@t:{red}", "NOCONTENT"))
+	assert.Equal(t, "*2\r\n:1\r\n$5\r\nsmall\r\n", ic.do("FT.SEARCH", "dotless", "tea", "NOCONTENT"))
+	assert.Equal(t, "*1\r\n:0\r\n", ic.do("FT.SEARCH", "dotted", "@t:{red}", "NOCONTENT"))
+}
+
 func TestCopiesFromAnOriginLeaveTheIndexWithTheKeyspace(t *testing.T) {
 	ic := newIndexClient(t, 1)
 	ic.line("FT.CREATE i SCHEMA t TAG")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"duva/cache/internal/jsondoc"
@@ -44,6 +45,8 @@ type Reader struct {
 	json  jsondoc.Workspace
 	kind  jsondoc.Kind // kind of the last JSON value that Reader.first returned
 
+	noFallback bool // Reader.find does not try fallback paths
+
 	record    []byte
 	chinese   bool        // the record is for a Chinese index
 	unaltered bool        // see Index.unaltered
@@ -68,7 +71,19 @@ func (r *Reader) open(key []byte) {
 }
 
 // read builds the record for the open key. After an error, the record contains only the key.
+//
+// If values at fallback paths make the record too long, it is built again without them; see errBadFallback.
 func (r *Reader) read(d *Definition, key []byte) error {
+	err := r.readFields(d, key)
+	if errors.Is(err, errTooLong) && slices.ContainsFunc(d.fields, func(f field) bool { return f.fallback != nil }) {
+		r.noFallback = true
+		err = r.readFields(d, key)
+		r.noFallback = false
+	}
+	return err
+}
+
+func (r *Reader) readFields(d *Definition, key []byte) error {
 	r.record, r.timer = appendBytes(r.record[:0], key), r.value.Deadline
 	for len(r.vectors) < len(d.fields) {
 		r.vectors = append(r.vectors, nil)
@@ -172,7 +187,7 @@ func (r *Reader) find(l *location) (matches []jsondoc.Match, usedFallback bool, 
 	}
 	r.json.Begin(len(r.value.JSON))
 	matches, err = r.json.Find(l.path, r.value.JSON)
-	if len(matches) > 0 || err != nil || l.fallback == nil {
+	if len(matches) > 0 || err != nil || l.fallback == nil || r.noFallback {
 		return matches, false, err
 	}
 	matches, err = r.json.Find(l.fallback, r.value.JSON)
