@@ -11,7 +11,7 @@
 # and serves as an unprivileged user.
 #
 #   docker build -t duva:compose --target compose -f .deploy/Dockerfile .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /duva . && mkdir /data

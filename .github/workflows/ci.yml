@@ -43,7 +43,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     container:
-      image: golang:1.26-bookworm # the tests use the servers of Debian 12
+      image: golang:1.27-bookworm # the tests use the servers of Debian 12
       options: --init --privileged # some tests create network namespaces
     steps:
       - uses: actions/checkout@v5
