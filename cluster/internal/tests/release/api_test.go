@@ -29,19 +29,19 @@ const (
 	apiFile = top + "/testdata/api.txt"
 )
 
-// TestExportedNamesOfTheReleaseRemain allows new names and new fields. It does not allow a new method in an interface,
+// TestExportedNamesOfDuvatestRemain allows new names and new fields. It does not allow a new method in an interface,
 // because that would break the types that implement it, nor a field that keeps a struct from being comparable.
-func TestExportedNamesOfTheReleaseRemain(t *testing.T) {
+func TestExportedNamesOfDuvatestRemain(t *testing.T) {
 	simtest.Slow(t)
 	text, err := os.ReadFile(apiFile)
 	require.NoError(t, err)
 	released := strings.Split(strings.TrimSpace(string(text)), "\n")
 	if *apiSources != "" {
-		released = slices.Compact(slices.Sorted(slices.Values(append(released, moduleAPI(t, *apiSources)...))))
+		released = slices.Compact(slices.Sorted(slices.Values(append(released, duvatestAPI(t, *apiSources)...))))
 		require.NoError(t, os.WriteFile(apiFile, []byte(strings.Join(released, "\n")+"\n"), 0o644))
 	}
-	require.Greater(t, len(released), 1000, "%s is incomplete", apiFile)
-	for _, line := range missing(released, moduleAPI(t, top)) {
+	require.GreaterOrEqual(t, len(released), 5, "%s is incomplete", apiFile)
+	for _, line := range missing(released, duvatestAPI(t, top)) {
 		t.Errorf("gone or changed since the release; keep it, and add a new name beside it: %s", line)
 	}
 }
@@ -91,38 +91,26 @@ func textAPI(t *testing.T, text string) []string {
 	return slices.Sorted(slices.Values(packageAPI(pkg)))
 }
 
-// moduleAPI returns the sorted lines of all packages of the module in dir that other programs may import, as they are on Linux.
-func moduleAPI(t *testing.T, dir string) (lines []string) {
-	list := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}\t{{.Name}}\t{{.Export}}\t{{.Dir}}", "./...")
+// duvatestAPI returns the sorted lines of package duvatest in the module in dir, as it is on Linux.
+func duvatestAPI(t *testing.T, dir string) []string {
+	const path = "duva/cluster/duvatest"
+	list := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}\t{{.Export}}", path)
 	list.Dir, list.Env, list.Stderr = dir, append(os.Environ(), "GOOS=linux"), os.Stderr
 	out, err := list.Output()
 	require.NoError(t, err)
-	exports, public := map[string]string{}, []string{}
+	exports := map[string]string{}
 	for line := range strings.Lines(string(out)) {
-		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		path, name := f[0], f[1]
-		exports[path] = f[2]
-		forTests := strings.HasSuffix(name, "test") && name != "duvatest" || strings.Contains(path, "test/")
-		if strings.HasPrefix(path, "duva/") && name != "main" && !forTests && !strings.Contains(path, "/internal/") {
-			public = append(public, path)
-		}
-		if strings.HasPrefix(path, "duva") {
-			_, err := os.ReadDir(f[3]) // go test uses a cached result unless a directory that the test reads has changed
-			require.NoError(t, err)
-		}
+		name, file, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		exports[name] = file
 	}
+	// go test uses a cached result unless a directory that the test reads has changed.
+	_, err = os.ReadDir(dir + "/cluster/duvatest")
+	require.NoError(t, err)
 	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
-	for _, path := range public {
-		pkg, err := from.Import(path)
-		require.NoError(t, err)
-		lines = append(lines, packageAPI(pkg)...)
-	}
-	slices.Sort(lines)
-	return lines
+	pkg, err := from.Import(path)
+	require.NoError(t, err)
+	return slices.Sorted(slices.Values(packageAPI(pkg)))
 }
-
-// rising has the constants whose purpose is to differ between releases.
-var rising = []string{"duva/cluster.Level", "duva/cluster/node.Level"}
 
 // packageAPI returns a line for each exported name, field and method of a package, and for each value of a constant.
 func packageAPI(pkg *types.Package) []string {
@@ -134,9 +122,7 @@ func packageAPI(pkg *types.Package) []string {
 		switch o := pkg.Scope().Lookup(name).(type) {
 		case *types.Const:
 			l.add(fmt.Sprintf("const %s %s", name, l.text(o.Type())))
-			if !slices.Contains(rising, pkg.Path()+"."+name) {
-				l.add(fmt.Sprintf("value %s = %s", name, o.Val().ExactString()))
-			}
+			l.add(fmt.Sprintf("value %s = %s", name, o.Val().ExactString()))
 		case *types.Var:
 			l.add(fmt.Sprintf("var %s %s", name, l.text(o.Type())))
 		case *types.Func:

@@ -1,7 +1,7 @@
 // Package release tests the compatibility promises of the releases listed in releases_test.go. It has no other code.
 // The testdata directory is at the top of the repository.
 //
-//   - Programs that import the packages still compile: testdata/api.txt lists the exported names and constant values.
+//   - Programs that import duvatest still compile: testdata/api.txt lists its exported names.
 //   - Commands, settings, INFO fields and metrics keep their names: testdata/names.txt lists them.
 //   - Files written by a release load completely: testdata/release holds its RDB file, log and cluster directories.
 //   - Each kind of cluster upgrades node by node while clients write. This test builds the releases from the
