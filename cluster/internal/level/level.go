@@ -14,7 +14,7 @@ const (
 	// Oldest is the lowest level that any supported release creates. Entries that don't record a level use this one.
 	Oldest = 3
 	// Newest is the highest level that this release supports.
-	Newest = 12
+	Newest = 13
 )
 
 // FewMembers is the maximum number of members that a node can decode if it doesn't support level ManyMembers.
@@ -246,4 +246,11 @@ const (
 	// SharedEvents stores notify-keyspace-events in the meta group of a cluster that was created sharded and has a home
 	// shard.
 	SharedEvents = 12
+)
+
+// Level 13, of release 2.0.0.
+const (
+	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
+	// the configuration takes effect at a restart.
+	ConfiguredUsers = 13
 )

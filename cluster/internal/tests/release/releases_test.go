@@ -32,6 +32,7 @@ var releases = []release{
 	{"0.9.0", "00c10a84", 11},
 	{"0.10.0", "51fd8299", 12},
 	{"1.0.0", "713f724e", 12},
+	{"1.1.0", "09ee1c69", 12},
 }
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // Last is the commit of the last release.
-const Last = "713f724e"
+const Last = "09ee1c69"
 
 // Program returns the path of the server binary for a commit. The first call on a machine builds it from the
 // repository's history.
