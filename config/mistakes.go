@@ -14,8 +14,8 @@ import (
 // Warnings that other packages show, too.
 const (
 	// TwoNodesWarning explains what a cluster of two nodes does not provide.
-	TwoNodesWarning = "with two nodes, only the leader votes: there is no failover, and a write is acknowledged " +
-		"before the other node has it; list three nodes in join"
+	TwoNodesWarning = "with two nodes, every write needs both of them, so writes stop while either is down; list " +
+		"three nodes in join"
 
 	// DaemonizeWarning is the warning about daemonize yes.
 	DaemonizeWarning = "ignoring daemonize yes: Duva always runs in the foreground; use systemd to run it in the " +
@@ -45,10 +45,6 @@ func (l *loader) warnOfMistakes() {
 	}
 	if l.given[lookup("requirepass")] == "flag --requirepass" && !c.namesPassword() {
 		l.warn("the server has no password, because --requirepass is empty: set it to a password, or remove the flag")
-	}
-	if c.Replicated && c.SentinelPort != 0 && !l.isGiven("follower-role") {
-		c.Notes = append(c.Notes, "note: Predis cannot read through Sentinel while followers report the role master; "+
-			"if you use it, set follower-role slave on all nodes")
 	}
 	c.givenMaxMemory, c.givenTLSPort = l.isGiven("maxmemory"), l.isGiven("tls-port")
 	if join := l.effective("join"); len(c.Join) > 0 && canonical(join.name) != "join" {

@@ -71,8 +71,8 @@ func TestCheckWarnsOfCommonMistakes(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--replicated --join $REMOTE":                  "bind has only loopback addresses",
 		"--cluster --bind 127.0.0.1 --join $REMOTE":    "bind has only loopback addresses",
-		"--replicated --join $A,$B":                    "with two nodes, only the leader votes",
-		"--cluster --join $B,$A,$B":                    "with two nodes, only the leader votes",
+		"--replicated --join $A,$B":                    "writes stop while either is down",
+		"--cluster --join $B,$A,$B":                    "writes stop while either is down",
 		"--replicated --join $PEERS,$B,$C":             "is this node's cluster port",
 		"--replicaof 192.0.2.1 6379":                   "Duva cannot be a replica of Redis",
 		"--replicated --slaveof 192.0.2.1 6379":        "Duva cannot be a replica of Redis",
@@ -116,15 +116,6 @@ func TestAMemberIsNotWarnedOfTheJoinOfItsFirstStartup(t *testing.T) {
 		status, out := d.checkStrictly(append(join, "--port", port)...)
 		assert.Zero(t, status, out)
 	}
-}
-
-func TestCheckMentionsPredisUnlessFollowerRoleIsChosen(t *testing.T) {
-	d := newDirectory(t)
-	flags := []string{"--replicated", "--sentinel-port", strconv.Itoa(porttest.Free(t, 1)[0])}
-	assert.Regexp(t, "Predis.*follower-role slave", d.check(flags...))
-	assert.NotContains(t, d.check(append(flags, "--follower-role", "slave")...), "Predis")
-	assert.NotContains(t, d.check(append(flags, "--follower-role", "master")...), "Predis")
-	assert.NotContains(t, d.check("--replicated"), "Predis")
 }
 
 func TestStartupWarnsOfAPolicyWithoutMaxmemory(t *testing.T) {
