@@ -56,7 +56,7 @@ func (s *source) stringLengths() (stored, length uint64, err error) {
 // discard skips n bytes. It still has to read them to update the checksum.
 func (s *source) discard(n uint64) error {
 	buffered := min(n, uint64(s.to-s.from))
-	s.from += int(buffered)
+	s.drop(int(buffered))
 	n -= buffered
 	for space := make([]byte, min(n, growBytes)); n > 0; {
 		k, err := s.direct(space[:min(n, growBytes)])

@@ -30,7 +30,8 @@ const (
 //	                    current    not read
 //	                    part       yet
 //
-// The bytes from mark on keep their distance to mark when the buffer moves, because texts refer to them.
+// The bytes from mark on keep their distance to mark when the buffer moves, because texts refer to them. A string that
+// is read into its own buffer, or skipped, is not included in the current part: see drop.
 type source struct {
 	r         io.Reader // nil if buf is the whole input, which must not be written to
 	buf       []byte
@@ -55,7 +56,7 @@ type text struct {
 	other []byte
 }
 
-// bytes returns the bytes of a text. They are valid until the next call of begin.
+// bytes returns the bytes of a text, which are valid until the next read. The text is valid until begin is called.
 func (s *source) bytes(t text) []byte {
 	if t.other != nil {
 		return t.other
@@ -321,7 +322,7 @@ func (s *source) own(n uint64) ([]byte, error) {
 		}
 		room := own[len(own):cap(own)]
 		k := copy(room, s.buf[s.from:s.to])
-		s.from += k
+		s.drop(k)
 		if k == 0 {
 			var err error
 			if k, err = s.direct(room); err != nil {
@@ -331,6 +332,18 @@ func (s *source) own(n uint64) ([]byte, error) {
 		own = own[:len(own)+k]
 	}
 	return own, nil
+}
+
+// drop consumes n buffered bytes and removes them from the current part, by moving the part's earlier bytes over them.
+// Otherwise a long string could fill the buffer, and leave no room for the fields that follow it.
+func (s *source) drop(n int) {
+	s.from += n
+	if s.r == nil || n == 0 {
+		return
+	}
+	s.sumTo(s.from)
+	copy(s.buf[s.mark+n:], s.buf[s.mark:s.from-n])
+	s.mark += n
 }
 
 // direct reads from the input past the buffer, which must be empty.
