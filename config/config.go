@@ -222,6 +222,8 @@ type Config struct {
 	givenFactor   bool // see FirstFactor
 	givenRedirect bool // see AsReplicated
 
+	unread []Pair // variables of Redis images, each with the setting that it stands for: see CheckVariables
+
 	givenMaxMemory, givenTLSPort bool // see UnusedSettingWarnings
 
 	replicaOf string // the alias with which Join was given, and its source: see ReplicaOfWarning
