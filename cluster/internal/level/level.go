@@ -253,4 +253,11 @@ const (
 	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
 	// the configuration takes effect at a restart.
 	ConfiguredUsers = 13
+
+	// Pairs makes both replicas in a group of two vote. Older releases work with such a group, but reduce the meta group
+	// to one voter. So the second replica is promoted as soon as all members support this level, whatever the
+	// cluster's level.
+	Pairs = 13
+
+	Policies = 13 // the meta group stores each member's maxmemory-policy
 )
