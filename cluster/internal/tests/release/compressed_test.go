@@ -32,8 +32,8 @@ const (
 	compressedJobs = 5000
 )
 
-// snapshotRecords writes rows and a queue, and makes each server take a snapshot once it has compressed them.
-func snapshotRecords(level int, all ...*server) {
+// writeRecords writes rows and a queue, and waits until each server has compressed them.
+func writeRecords(level int, all ...*server) {
 	c, records := all[0].client(), hittest.NewRecords(1)
 	defer c.Close()
 	rows, jobs := []string{"MSET"}, []string{"RPUSH", "{a}queue"}
@@ -56,6 +56,11 @@ func snapshotRecords(level int, all ...*server) {
 		all[0].must(c, "APPEND", "{a}row:0", "appended")
 		all[0].must(c, "HSET", "{a}row:page", "expires", "-1", "body", page, "tag", "short", "draft", page[1:])
 	}
+}
+
+// snapshotRecords writes the records, and then makes each server take a snapshot.
+func snapshotRecords(level int, all ...*server) {
+	writeRecords(level, all...)
 	for _, s := range all {
 		s.awaitText([]string{"BGREWRITEAOF"}, "started")
 		s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")

@@ -19,7 +19,7 @@ import (
 
 var filesProgram = flag.String("release.files", "", "write the files of this program's release to testdata/release")
 
-var storedModes = []mode{withDump, withLog, sharded, replicated, afterSplit, compressed, withHome}
+var storedModes = []mode{withDump, withLog, sharded, replicated, afterSplit, compressed, withHome, compressedDump}
 
 var rounds = []string{"first", "second"}
 
@@ -59,7 +59,7 @@ func (f stored) path() string {
 }
 
 // hasUnsent reports whether the files have writes that wait for an origin.
-func (f stored) hasUnsent() bool { return f.release.level >= 4 && f.name != withDump.name }
+func (f stored) hasUnsent() bool { return f.release.level >= 4 && f.hasLog() }
 
 // hasSettings reports whether the files have a setting that the nodes share.
 func (f stored) hasSettings() bool { return f.release.level >= 5 && f.name == replicated.name }
@@ -115,7 +115,7 @@ func (f stored) open(t *testing.T) {
 
 // stop ends the servers. The first one crashes if it has a log.
 func (f stored) stop(all []*server) {
-	if f.name != withDump.name {
+	if f.hasLog() {
 		all[0].stop(syscall.SIGKILL)
 	}
 	for _, s := range all {

@@ -49,7 +49,8 @@ func TestTheVersionIsNotThatOfARelease(t *testing.T) {
 // mode is a way to run servers.
 type mode struct {
 	name       string
-	level      int // of the first release that has it
+	level      int    // of the first release that has it
+	since      string // that release's version, if it is not the first of its level
 	servers    int
 	settings   []string
 	databases  []string // that get keys
@@ -77,12 +78,23 @@ var (
 	withHome = mode{name: "spread", level: 10, servers: 3, databases: twoDatabases,
 		settings: []string{"--replicated", "--spread-keys", "first:1*,second:1*,second:swept:*,unsent:*"},
 		splits:   true, compresses: true}
+	compressedDump = mode{name: "compressed-dump", level: 12, since: "1.1.0", servers: 1, databases: twoDatabases,
+		settings: []string{"--aclfile", "users.acl", "--save-compressed", "yes"}, compresses: true}
 )
+
+// has reports whether the release can run in a mode.
+func (r release) has(m mode) bool {
+	since := slices.IndexFunc(releases, func(r release) bool { return r.version == m.since })
+	return m.level <= r.level && since <= slices.Index(releases, r)
+}
+
+// hasLog reports whether the servers have a write-ahead log.
+func (m mode) hasLog() bool { return m.name != withDump.name && m.name != compressedDump.name }
 
 // inModes runs a parallel subtest for each of the modes that the release has.
 func (r release) inModes(t *testing.T, modes []mode, test func(*testing.T, mode)) {
 	for _, m := range modes {
-		if m.level <= r.level {
+		if r.has(m) {
 			t.Run(m.name, func(t *testing.T) {
 				t.Parallel()
 				test(t, m)
@@ -108,8 +120,11 @@ func (m mode) compression() []string {
 
 // fillFirst writes the values of the first round, and the records of a mode that compresses.
 func (m mode) fillFirst(of release, all []*server) {
-	if m.compresses {
+	switch {
+	case m.compresses && m.hasLog():
 		snapshotRecords(of.level, all...)
+	case m.compresses:
+		writeRecords(of.level, all...)
 	}
 	all[0].fill(of, rounds[0], m.databases...)
 }
