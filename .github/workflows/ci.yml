@@ -51,6 +51,11 @@ jobs:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
+      - name: Install the languages of the test clients
+        run: |
+          micromamba create -y -q -p /opt/redisvl -c conda-forge "python=$(cat .python-version)"
+          micromamba create -y -q -p /opt/clients -c conda-forge python=3.15 pip nodejs=26 openjdk=25 maven
+          printf '%s\n' /opt/redisvl/bin /opt/clients/bin >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.run }}
 

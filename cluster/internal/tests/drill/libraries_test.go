@@ -25,8 +25,8 @@ type libraries struct{ bullMQ, dramatiq string }
 func installLibraries(t *testing.T) libraries {
 	return libraries{
 		bullMQ: install(t, "npm install --no-save --no-audit --prefer-offline --prefix",
-			"bullmq@6.9.0", "ioredis@5.10.0"),
-		dramatiq: install(t, "python3 -m pip install --quiet --target", "dramatiq==2.2.1", "redis==8.1.0"),
+			"bullmq@6.9.14", "ioredis@6.2.0"),
+		dramatiq: install(t, "python3 -m pip install --quiet --target", "dramatiq==2.2.1", "redis==8.2.1"),
 	}
 }
 

@@ -20,19 +20,19 @@ var projects = []struct {
 	scripts int // number of different scripts that run at least
 }{
 	{realClient{"scripts of Bull", "bullscripts.js", []string{"npm install --silent --no-save bull@4.16.5"}, []string{"node", "bullscripts.js"}, 0, false}, 20},
-	{realClient{"scripts of BullMQ", "bullmqscripts.js", []string{"npm install --silent --no-save bullmq@6.9.0 ioredis@5.10.0"}, []string{"node", "bullmqscripts.js"}, 0, false}, 40},
-	{realClient{"scripts of npm", "npmscripts.js", []string{"npm install --silent --no-save ioredis@5.10.0 bee-queue@2.0.0 redlock@4.2.0 rate-limiter-flexible@11.6.2"}, []string{"node", "npmscripts.js"}, 0, false}, 8},
-	{realClient{"scripts of PyPI and Spring", "pythonscripts.py", []string{"python3 -m venv venv", "venv/bin/pip install --quiet redis==8.1.0 dramatiq==2.2.1",
-		copyJar + "org.springframework.cloud:spring-cloud-gateway-server:4.3.5:jar", copyJar + "org.springframework.integration:spring-integration-redis:7.2.0:jar:sources"},
+	{realClient{"scripts of BullMQ", "bullmqscripts.js", []string{"npm install --silent --no-save bullmq@6.9.14 ioredis@6.2.0"}, []string{"node", "bullmqscripts.js"}, 0, false}, 40},
+	{realClient{"scripts of npm", "npmscripts.js", []string{"npm install --silent --no-save ioredis@6.2.0 bee-queue@2.0.0 redlock@4.2.0 rate-limiter-flexible@11.10.0"}, []string{"node", "npmscripts.js"}, 0, false}, 8},
+	{realClient{"scripts of PyPI and Spring", "pythonscripts.py", []string{"python3 -m venv venv", "venv/bin/pip install --quiet redis==8.2.1 dramatiq==2.2.1",
+		copyJar + "org.springframework.cloud:spring-cloud-gateway-server-webflux:5.1.0:jar", copyJar + "org.springframework.integration:spring-integration-redis:7.2.0:jar:sources"},
 		[]string{"venv/bin/python", "pythonscripts.py"}, 0, false}, 9},
-	{goClient("scripts of Go", "goscripts.go.txt", "github.com/redis/go-redis/v9@v9.23.0 github.com/go-redis/redis_rate/v10@v10.0.1 github.com/go-redsync/redsync/v4@v4.18.1 github.com/hibiken/asynq@v0.26.0", 0, false), 35},
+	{goClient("scripts of Go", "goscripts.go.txt", "github.com/redis/go-redis/v9@v9.24.1 github.com/go-redis/redis_rate/v10@v10.0.1 github.com/go-redsync/redsync/v4@v4.18.2 github.com/hibiken/asynq@v0.26.0", 0, false), 35},
 	{realClient{"scripts of Laravel", "laravelscripts.php", nil, []string{"php", "laravelscripts.php"}, 0, false}, 10},
 	{realClient{"scripts of Sidekiq", "sidekiqscripts.rb", nil, []string{"ruby", "sidekiqscripts.rb"}, 0, false}, 1},
 	{realClient{"scripts of Redisson", "Redisson.java redisson.xml", []string{maven + "copy-dependencies -f redisson.xml -DoutputDirectory=lib"}, []string{"java", "-cp", "lib/*", "Redisson.java"}, 0, false}, 180},
 }
 
 const (
-	maven   = "mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:"
+	maven   = "mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:"
 	copyJar = maven + "copy -DoutputDirectory=. -Dartifact="
 )
 

@@ -36,9 +36,9 @@ func withClient(program, snippet string) string {
 // TestClientsConnectAsTheManualSays runs the servers and the programs of connect.md from its text.
 func TestClientsConnectAsTheManualSays(t *testing.T) {
 	for _, tt := range []struct{ language, suffix, install, run string }{
-		{"python", "py", "python3 -m pip install --quiet --no-compile --target . redis==8.1.0", "python3"},
-		{"js", "mjs", "npm install --silent --prefix . ioredis@6.0.0", "node"},
-		{"go", "go", "go mod init example && go get github.com/redis/go-redis/v9@v9.23.0", "go run"},
+		{"python", "py", "python3 -m pip install --quiet --no-compile --target . redis==8.2.1", "python3"},
+		{"js", "mjs", "npm install --silent --prefix . ioredis@6.2.0", "node"},
+		{"go", "go", "go mod init example && go get github.com/redis/go-redis/v9@v9.24.1", "go run"},
 	} {
 		t.Run(tt.language, func(t *testing.T) {
 			page, dir := onFreePorts(t, pages(t)[".docs/connect.md"]), t.TempDir()

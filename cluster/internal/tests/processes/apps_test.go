@@ -27,25 +27,25 @@ type toolkit struct {
 	setup  []string // commands that install it
 }
 
-const copyJars = "mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+const copyJars = "mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 
 var (
 	pythonKit = &toolkit{"redis-py", []string{"python3 -m venv venv",
-		"venv/bin/pip install --quiet --no-compile redis==8.1.0 rq==3.1.0 django==5.2.20 channels==4.3.2 channels-redis==4.3.0"}}
-	celeryKit = &toolkit{"Celery", []string{"python3 -m venv celeryenv", "celeryenv/bin/pip install --quiet --no-compile celery==5.5.3 kombu==5.5.4 redis==5.2.1"}}
+		"venv/bin/pip install --quiet --no-compile redis==8.2.1 rq==3.1.0 django==6.1.4 channels==4.3.2 channels-redis==4.3.0"}}
+	celeryKit = &toolkit{"Celery", []string{"python3 -m venv celeryenv", "celeryenv/bin/pip install --quiet --no-compile celery==5.7.0 kombu==5.7.0 redis==8.2.1"}}
 	nodeKit   = &toolkit{"BullMQ", []string{
-		"npm install --silent --no-save bullmq@6.9.0 ioredis@5.10.0 socket.io@4.8.4 socket.io-client@4.8.4 @socket.io/redis-adapter@8.3.0"}}
+		"npm install --silent --no-save bullmq@6.9.14 ioredis@6.2.0 socket.io@4.8.4 socket.io-client@4.8.4 @socket.io/redis-adapter@8.3.0"}}
 	javaKit = &toolkit{"scripts of Redisson", []string{copyJars + " -f spring.xml -DoutputDirectory=spring", copyJars + " -f redisson.xml -DoutputDirectory=redisson"}}
-	goKit   = &toolkit{"go-redis", goClient("go-redis", "sentinel.go.txt", "github.com/redis/go-redis/v9@v9.23.0").setup}
+	goKit   = &toolkit{"go-redis", goClient("go-redis", "sentinel.go.txt", "github.com/redis/go-redis/v9@v9.24.1").setup}
 	rubyKit = &toolkit{"Sidekiq", nil} // Debian's
 
 	glideKit = &toolkit{"redis-py", []string{
-		"python3 -m pip install --quiet --no-compile --target glidelib valkey-glide-sync==2.6.0"}}
+		"python3 -m pip install --quiet --no-compile --target glidelib valkey-glide-sync==2.7.0"}}
 	nextKit = &toolkit{"node-redis", []string{"mkdir next", "cp nextcache.mjs next", // Next.js itself is not needed
-		"npm install --silent --no-save --prefix next --legacy-peer-deps @neshca/cache-handler@1.9.0 redis@4.7.0"}}
+		"npm install --silent --no-save --prefix next --legacy-peer-deps @neshca/cache-handler@1.9.0 redis@4.7.1"}}
 
 	rueidisKit = &toolkit{"rueidis", []string{"mkdir rueidis", "cp rueidis.go.txt rueidis/main.go",
-		"go -C rueidis mod init client", "go -C rueidis get github.com/redis/rueidis@v1.0.79", "go -C rueidis build"}}
+		"go -C rueidis mod init client", "go -C rueidis get github.com/redis/rueidis@v1.0.80", "go -C rueidis build"}}
 )
 
 func (k *toolkit) wanted() bool {

@@ -34,9 +34,9 @@ type drillProgram struct {
 var (
 	javaDrillKit = &toolkit{"scripts of Redisson", []string{copyJars + " -f drill.xml -DoutputDirectory=drill",
 		"javac -nowarn -cp drill/* -d classes Drill.java Sentinels.java"}}
-	nodeDrillKit   = &toolkit{"ioredis", []string{"npm install --silent --no-save ioredis@6.0.0 redis@6.3.1"}}
+	nodeDrillKit   = &toolkit{"ioredis", []string{"npm install --silent --no-save ioredis@6.2.0 redis@6.4.0"}}
 	pythonDrillKit = &toolkit{"redis-py", []string{
-		"python3 -m pip install --quiet --no-compile --target pylib redis==8.1.0"}}
+		"python3 -m pip install --quiet --no-compile --target pylib redis==8.2.1"}}
 )
 
 const (
@@ -47,17 +47,12 @@ const (
 var drillPrograms = []drillProgram{
 	{application{"Java", javaDrillKit, drillJava + " Drill"}, []string{"Redisson", "Lettuce", "Jedis"}},
 	{application{"Go", &toolkit{"go-redis", goClient("go-redis", "drill.go.txt",
-		"github.com/redis/go-redis/v9@v9.23.0 github.com/redis/rueidis@v1.0.79").setup},
-		"./client"}, []string{slowToNotice, "go-redis/5s", "rueidis"}},
+		"github.com/redis/go-redis/v9@v9.24.1 github.com/redis/rueidis@v1.0.80").setup},
+		"./client"}, []string{"go-redis", "rueidis"}},
 	{application{"Node.js", nodeDrillKit, "node drill.js"}, []string{"ioredis", "node-redis"}},
 	{application{"Python", pythonDrillKit, drillPython + " drill.py"}, []string{"redis-py"}},
 	{application{"Ruby", &toolkit{"redis-rb", nil}, "ruby drill.rb"}, []string{"redis-rb"}},
 }
-
-// slowToNotice is the library that need not work while a node is dead. A refused connection does not make it read the
-// slots anew, so it tries the dead master for up to a minute, as it does with Redis Cluster 8.8. The drill also runs it
-// with the setting that clients.md recommends.
-const slowToNotice = "go-redis"
 
 // losesTopics is the library whose channels must work only at the start. When a slot moves, Redisson 4.8 ends the
 // subscriptions to its channels and subscribes just once more. If it has no connection to the slot's master at that
@@ -80,7 +75,7 @@ func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
 	}
 
 	d.kill(0) // the only node that the libraries were given
-	d.awaitLibraries("kill", slowToNotice)
+	d.awaitLibraries("kill")
 	d.rejoin(0)
 	d.awaitLibraries("return")
 
@@ -90,7 +85,7 @@ func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
 		d.awaitReady(i)
 	}
 	d.kill(1)
-	d.awaitLibraries("fast restart and kill", slowToNotice)
+	d.awaitLibraries("fast restart and kill")
 	d.rejoin(1)
 	d.awaitLibraries("return")
 
@@ -136,9 +131,8 @@ type clientDrill struct {
 
 // drillStep is a change of the cluster.
 type drillStep struct {
-	name    string
-	ended   time.Time
-	excused []string // the libraries that need not work afterwards
+	name  string
+	ended time.Time
 }
 
 // drilledLibrary is a library in a running program.
@@ -176,14 +170,11 @@ func (d *clientDrill) rejoin(i int) {
 	d.awaitShares(3)
 }
 
-// awaitLibraries waits until each library but the excused ones works again after a step that has just ended.
-func (d *clientDrill) awaitLibraries(step string, excused ...string) {
+// awaitLibraries waits until each library works again after a step that has just ended.
+func (d *clientDrill) awaitLibraries(step string) {
 	since := time.Now()
-	d.steps = append(d.steps, drillStep{step, since, excused})
+	d.steps = append(d.steps, drillStep{step, since})
 	for _, l := range d.libraries {
-		if slices.Contains(excused, l.name) {
-			continue
-		}
 		d.until(func() error {
 			require.False(d.t, l.program.Ended(), "the program of %s has ended", l.name)
 			if _, err := l.worksAfter(since, l.name != losesTopics || len(d.steps) == 1); err != nil {
@@ -251,11 +242,11 @@ func (d *clientDrill) showNodes() {
 	}
 }
 
-// cells returns a library's part of the report. A dash means that it was excused, or has not worked again.
+// cells returns a library's part of the report. A dash means that it has not worked again.
 func (d *clientDrill) cells(l *drilledLibrary, channels bool) (row string) {
 	for _, step := range d.steps {
 		took, err := l.worksAfter(step.ended, channels)
-		if err != nil || slices.Contains(step.excused, l.name) {
+		if err != nil {
 			row += " | -"
 			continue
 		}

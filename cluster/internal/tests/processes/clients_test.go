@@ -36,9 +36,9 @@ type clusterClient struct {
 // has returned and leads shards, phpredis ignores MOVED and asks the same wrong server again: until its timeout, or for ever if
 // it has none.
 var clusterClients = []clusterClient{
-	goClient("go-redis", "goredis.go.txt", "github.com/redis/go-redis/v9@v9.23.0"),
-	goClient("rueidis", "rueidis.go.txt", "github.com/redis/rueidis@v1.0.79"),
-	{"redis-py", "redispy.py", []string{"python3 -m venv venv", "venv/bin/pip install --quiet redis==8.1.0"}, []string{"venv/bin/python", "redispy.py"}},
+	goClient("go-redis", "goredis.go.txt", "github.com/redis/go-redis/v9@v9.24.1"),
+	goClient("rueidis", "rueidis.go.txt", "github.com/redis/rueidis@v1.0.80"),
+	{"redis-py", "redispy.py", []string{"python3 -m venv venv", "venv/bin/pip install --quiet redis==8.2.1"}, []string{"venv/bin/python", "redispy.py"}},
 	{"redis-rb", "redis.rb", nil, []string{"ruby", "redis.rb"}},
 }
 

@@ -5,6 +5,7 @@ package processes
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -19,7 +20,16 @@ import (
 func TestLibrariesForDocumentsRunUnchanged(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/documents")))
-	for _, line := range []string{"python3 -m venv venv", "venv/bin/pip install --quiet --no-compile --no-deps -r requirements.txt"} {
+	// RedisVL has no release for the latest Python, so these tests use the version in .python-version. pyenv looks for
+	// that file in the working directory.
+	python, err := os.ReadFile("../../../../.python-version")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, ".python-version"), python, 0o600))
+	for _, line := range []string{
+		"python" + strings.TrimSpace(string(python)) + " -m venv venv",
+		// langchain-redis declares that it needs Python 3.13 or older, but it is pure Python and passes these tests.
+		"venv/bin/pip install --quiet --no-compile --no-deps --ignore-requires-python -r requirements.txt",
+	} {
 		out, err := commandIn(t.Context(), dir, strings.Fields(line)).CombinedOutput()
 		require.NoError(t, err, "%s:\n%s", line, out)
 	}

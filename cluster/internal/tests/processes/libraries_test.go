@@ -17,11 +17,11 @@ import (
 //
 //	go test ./cluster/internal/tests/processes -tags processes,clients -run LibrariesWithScripts -v
 var scriptedLibraries = []clusterClient{
-	{"scripts of Redisson", "Locks.java", []string{"mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -f redisson.xml -DoutputDirectory=lib"},
+	{"scripts of Redisson", "Locks.java", []string{"mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -f redisson.xml -DoutputDirectory=lib"},
 		[]string{"java", "-cp", "lib/*", "Locks.java"}},
-	{"scripts of Redisson", "NativeCache.java", []string{"mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -f redisson.xml -DoutputDirectory=lib"},
+	{"scripts of Redisson", "NativeCache.java", []string{"mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -f redisson.xml -DoutputDirectory=lib"},
 		[]string{"java", "-cp", "lib/*", "NativeCache.java"}},
-	{"scripts of BullMQ", "restricted.js", []string{"npm install --silent --no-save bullmq@6.9.0 ioredis@5.10.0"}, []string{"node", "restricted.js"}},
+	{"scripts of BullMQ", "restricted.js", []string{"npm install --silent --no-save bullmq@6.9.14 ioredis@6.2.0"}, []string{"node", "restricted.js"}},
 	goClient("scripts of Go", "inspector.go.txt", "github.com/hibiken/asynq@v0.26.0"),
 }
 
