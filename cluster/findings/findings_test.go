@@ -151,7 +151,6 @@ var causes = []struct {
 		f.Deployment.StartFault = errors.New("a\nb")
 	}},
 	{"users-unsaved", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.UnsavedUser = "app" }},
-	{"users-ignored", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.IgnoredUsers = `"app"` }},
 	{"node-removed", "because a.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Removed: "a"} }},
 	{"script-scan-partial", "SCAN", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{PartialScan: true, Leads: 2}

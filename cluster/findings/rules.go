@@ -362,11 +362,11 @@ var rules = []rule{
 		advice: "Check every node for the backup-failed finding, and make sure that backup-to points to the same " +
 			"shared location on all of them."},
 	{id: "secret-changed", severity: Warning, find: findChangedSecrets,
-		when: "the password file or cluster secret file has changed, and the old value still works",
+		when: "the password file or cluster secret file has changed, and an earlier value still works",
 		advice: "If the password changed, update your applications first. Then restart the nodes one at a time. If " +
 			"the default user also has the old password in its ACL rules, remove it with ACL SETUSER. If Argo CD or " +
 			"helm template generated the new value, set auth.existingSecret in the chart."},
-	passwordIgnored, fileUnusable, usersUnsaved, usersIgnored,
+	passwordIgnored, fileUnusable, usersUnsaved,
 	{id: "restore-repeats", severity: Warning, find: findRepeatedRestore,
 		when: "a standalone server has restore-from or its RDB file, but no write-ahead log or save points",
 		advice: "To restart empty, remove restore-from (backup.restoreFrom in the chart) and delete the RDB file in " +
