@@ -177,7 +177,7 @@ func TestEachNodeOfAMachineGetsItsOwnHTTPPortAndDataFolder(t *testing.T) {
 
 func TestUsualMistakesGetOneWarning(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--cluster --join a:1,b:1":                   "there is no failover",
+		"--cluster --join a:1,b:1":                   "writes stop while either is down",
 		three + " --availability-zone x":             "the same availability-zone",
 		"--cluster --join a:1,a:2,a:3 --http-port 9": "the same http-port",
 		three + " --http-bind 0.0.0.0":               "add http-tls",
