@@ -8,8 +8,11 @@ import (
 )
 
 func TestAnErasedFileStaysAwayAfterAPowerCut(t *testing.T) {
-	s := NewSim(nil, Faults{Tears: AllTears}, Mildest)
-	require.NoError(t, WriteFile(s, "a", []byte("old")))
-	require.NoError(t, Erase(s, "a"))
-	assert.Equal(t, []string{"-"}, outcomes(t, s, "a"))
+	for _, name := range []string{"a", "below/a"} {
+		s := NewSim(nil, Faults{Tears: AllTears}, Mildest)
+		require.NoError(t, s.MakeDir("below"))
+		require.NoError(t, WriteFile(s, name, []byte("old")))
+		require.NoError(t, Erase(s, name))
+		assert.Equal(t, []string{"-"}, outcomes(t, s, name), name)
+	}
 }
