@@ -33,8 +33,8 @@
 // # Design
 //
 // Names, units, file syntax and error texts are Redis's where Redis has the setting, because operators and their tools
-// know them. Two things are stricter. An unknown flag ends the start, unless redis-server has it; in a file it is only a
-// warning, so that a redis.conf works unchanged, unless the line is garbled or resembles a setting that protects the server. And all faults are reported at once.
+// know them. An unknown name prevents startup, unless redis-server has it, so that a redis.conf works unchanged. All
+// faults are reported at once.
 //
 // The table also has settings of features that do not exist. Their field Later says why other values than the default are
 // skipped. The settings that only Redis has are in lists of their own: see foreignSetting.

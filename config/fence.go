@@ -21,7 +21,8 @@ func IsMinReplicas(name string) bool { return lookup(name) == lookup(minReplicas
 // unkeptReplicas returns a Fault if min-replicas-to-write promises more replicas than a write actually waits for. A
 // value that refuses all writes is allowed.
 func (c *Config) unkeptReplicas() []Fault {
-	if c.MinReplicas == 0 || c.RefusesWrites() || c.Member() && c.MinReplicas <= (c.ReplicationFactor-1)/2 {
+	factor := c.FirstFactor(len(c.Join))
+	if c.MinReplicas == 0 || c.RefusesWrites() || c.Member() && c.MinReplicas <= (factor-1)/2 {
 		return nil
 	}
 	return []Fault{{Setting: minReplicas, Value: strconv.Itoa(c.MinReplicas), Problem: fmt.Sprintf(

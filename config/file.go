@@ -98,6 +98,10 @@ func (r *fileReader) line(line, source string, wrap wrapping) {
 		r.faults = append(r.faults, Fault{Setting: "line", Value: knownName(line), Source: source, Problem: problem})
 		return
 	}
+	if wrap.problem != "" {
+		r.faults = append(r.faults, wrap.fault(words[0], source))
+		return
+	}
 	r.add(assignment{name: words[0], words: words[1:], source: source, wrap: wrap})
 }
 

@@ -40,13 +40,13 @@ func TestFileLines(t *testing.T) {
 			"include sub/g\n" +
 			"appendonly no",
 		"sub/g": "hz 7\ninclude h\n",
-		"h":     "port 2\nfoo bar\nmaxmemroy 1gb\n",
+		"h":     "port 2\nactivedefrag yes\n",
 	}))
 	require.NoError(t, err)
 	assert.Equal(t, 2, c.Port, "the later line must win")
 	assert.Equal(t, 7, c.Hz)
 	assert.Equal(t, "a # b", c.LogFile)
-	assert.Equal(t, []string{"ignoring the unknown setting foo (h:2)", "ignoring the unknown setting maxmemroy (h:3); did you mean maxmemory?"}, c.Warnings)
+	assert.Equal(t, []string{"ignoring settings that apply only to Redis: activedefrag"}, c.Warnings)
 }
 
 func TestFileFaults(t *testing.T) {

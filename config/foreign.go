@@ -55,7 +55,7 @@ const (
 	rdb-del-sync-files=no tls-dh-params-file= vset-force-single-threaded-execution=no`
 
 	// promisingSettings protect data or access, or choose addresses. CONFIG SET accepts only their defaults.
-	// The start skips other values with a warning.
+	// Startup skips other values with a warning, except those of unsupportedProtections.
 	promisingSettings = `
 	bind-source-addr= cluster-announce-bus-port=0 cluster-announce-client-ipv4= cluster-announce-client-ipv6=
 	cluster-announce-client-port=0 cluster-announce-client-tls-port=0 cluster-announce-tls-port=0
@@ -63,7 +63,8 @@ const (
 	oom-score-adj=no
 	bf-expansion-factor=2`
 
-	// startSettings concern the process, are for tests of Redis, or are obsolete. CONFIG GET and SET do not know them.
+	// startSettings concern the process, are for tests of Redis, are obsolete, or tune cuckoo filters or KeyDB. CONFIG
+	// GET and SET do not know them.
 	startSettings = `
 	always-show-logo aof-rewrite-cpulist bgsave-cpulist bio-cpulist cluster-config-file cluster-databases cluster-message-gossip-perc
 	cluster-ping-interval cluster-slot-migration-max-archived-tasks cluster-slot-migration-sync-buffer-drain-timeout debug-context disable-thp
@@ -73,7 +74,10 @@ const (
 	min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
 	pidfile rdb-key-save-delay rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp repl-rdb-channel
 	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident use-exit-on-panic
-	watchdog-period`
+	watchdog-period
+	aof-load-broken aof-load-broken-max-size client-default-resp gopher-enabled req-res-logfile tracking-table-max-fill
+	cf-bucket-size cf-expansion-factor cf-initial-size cf-max-expansions cf-max-iterations
+	min-clients-per-thread replica-weighting-factor server-thread-affinity server-threads`
 )
 
 // foreign has the settings of the three lists, in their order.

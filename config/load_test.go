@@ -280,7 +280,7 @@ func TestPortZeroBesideASocketGivesAWarning(t *testing.T) { // seed:S1
 }
 
 func TestWarningsAreBounded(t *testing.T) {
-	c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": strings.Repeat("foo bar\n", maxWarnings+10)}))
+	c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": strings.Repeat("oom-score-adj yes\n", maxWarnings+10)}))
 	require.NoError(t, err)
 	assert.Len(t, c.Warnings, maxWarnings)
 	assert.Equal(t, "and more", c.Warnings[maxWarnings-1])

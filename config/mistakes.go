@@ -94,15 +94,6 @@ func (c *Config) DoWarning() string {
 const sentinelAdvice = "Duva does not run as a separate Sentinel; start the nodes with --replicated and " +
 	"sentinel-port instead"
 
-// warnOfSentinel warns once about all the lines of a sentinel.conf. It shows no value, because some are passwords.
-func (l *loader) warnOfSentinel(a assignment) {
-	isThis := func(warning string) bool { return strings.HasSuffix(warning, sentinelAdvice) }
-	if !slices.ContainsFunc(l.config.Warnings, isThis) {
-		l.warn("ignoring the sentinel lines (%s), so this would be an ordinary data server. %s", a.source,
-			sentinelAdvice)
-	}
-}
-
 // builtInModule matches the file names of the Redis and Valkey modules whose features Duva has built in.
 var builtInModule = regexp.MustCompile(`(?i)json|search|bloom`)
 
@@ -110,7 +101,7 @@ var builtInModule = regexp.MustCompile(`(?i)json|search|bloom`)
 // and for a module whose features Duva has built in. It omits the module's arguments, which may include a password.
 func missingModule(a assignment) string {
 	words := strings.Fields(strings.Join(a.words, " "))
-	if canonical(a.name) != "loadmodule" || len(words) == 0 {
+	if !isLoadModule(a) || len(words) == 0 {
 		return ""
 	}
 	switch file := filepath.Base(words[0]); {

@@ -9,54 +9,41 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAWrongLineStillRestrictsTheColumns(t *testing.T) {
-	for _, more := range []string{
-		" colums id,name", "column id,name", " COLS id , name", " columns id, name", " columns id name",
-		" columns id,name,id,", " columns id,name # not password", " columns id,name stale 5",
-		" tll 5s columns id,name", "wirte through\ncolumns id,name", " colums id,name\n write behind",
-	} {
-		file := usersOrigin + "\n" + more
-		for range 2 {
-			c := loadText(t, file)
-			assert.Equal(t, []string{"id", "name"}, c.Origins[0].Columns, file)
-			assert.Regexp(t, `origin user:\* .*a.conf:2.*serves only`, strings.Join(c.Warnings, "\n"), file)
-			file = string(c.Rewrite([]byte(file)))
-		}
-	}
-	assert.Equal(t, []string{"id", "ttl"}, loadText(t, usersOrigin+"\n columns id, ttl").Origins[0].Columns)
-}
-
-func TestASkippedLineNamesItsOriginAndTheConsequence(t *testing.T) {
+func TestAnInvalidContinuationLinePreventsStartup(t *testing.T) {
 	for more, want := range map[string]string{
-		" fields secret": "serves all columns",
-		" columns ,":     "serves all columns",
-		" write thru":    "writes change only the cache",
+		" write thruogh":                         `"user:*" (f:2)`,
+		" columns id\n write thru\n stale 1m":    `"user:*" (f:3)`,
+		" stale 5\n columns id":                  "stale must be a duration",
+		" wirte through":                         "(f:2): it continues the origin user:*, but its first word",
+		"colums id,name":                         "did you mean columns?",
+		" COLS id,name":                          "did you mean columns?",
+		" tll 5s":                                "did you mean ttl?",
+		" maxmemroy 1gb":                         "did you mean maxmemory?",
+		" s3cret word":                           "neither an origin option nor a setting",
+		" columns id, name":                      "(f:2)",
+		" columns id # not password":             "(f:2)",
+		" columns ,":                             "(f:2)",
+		" ttl 300":                               "if you mean the server setting, do not indent it",
+		" timeout 5":                             "if you mean the server setting, do not indent it",
+		" ttl 10s\nhf 2s":                        "three times the heartbeat interval",
+		"port 1\nwrite through":                  "(f:3): write is an origin option; put it directly below",
+		" write behind\nstorage memory\ncluster": "write behind",
 	} {
-		warnings := strings.Join(loadText(t, usersOrigin+"\n"+more).Warnings, "\n")
-		assert.Regexp(t, `origin user:\* .*`+want, warnings)
-		assert.NotContains(t, warnings, "secret")
+		text := faults(t, []string{"f"}, nil, map[string]string{"f": usersOrigin + "\n" + more}).Error()
+		assert.Contains(t, text, want, more)
+		assert.NotContains(t, text, "s3cret", more)
 	}
 }
 
-func TestAnIndentedTTLStaysWithAServerThatNeedsIt(t *testing.T) {
-	for _, file := range []string{
-		"hf 2s\n" + usersOrigin + "\n ttl 10s",
-		"ttl 2s\n" + usersOrigin + "\n ttl 10s\n hf 2s\n write behind",
-	} {
-		assert.Contains(t, strings.Join(loadText(t, file).Warnings, "\n"), "the ttl below origin user:*")
-		for range 2 {
-			c := loadText(t, file)
-			assert.Equal(t, 10*time.Second, c.TTL, file)
-			assert.Equal(t, time.Minute, c.Origins[0].TTL, file)
-			file = string(c.Rewrite([]byte(file)))
-		}
-	}
-}
+func TestAWrappedWriteBehindIsNeverDropped(t *testing.T) {
+	c := loadText(t, usersOrigin+"\n write behind\n search-timeout 5")
+	assert.True(t, c.Origins[0].Behind)
+	assert.ErrorContains(t, c.CheckWithoutLog(), needsLog)
+	assert.Contains(t, strings.Join(c.Notes, "\n"), "write behind below origin user:*")
 
-func TestAWrappedWriteBehindDoesNotEndTheStartInMemory(t *testing.T) {
-	c := loadText(t, "cluster yes\nstorage memory\njoin a:1,b:1,c:1\n"+usersOrigin+"\n write behind")
-	assert.False(t, c.Origins[0].Behind)
-	assert.Contains(t, strings.Join(c.Warnings, "\n"), "storage disk")
+	c = loadText(t, usersOrigin+"\n write behind\nappendonly yes")
+	require.NoError(t, c.CheckWithoutLog())
+	assert.Empty(t, c.Notes)
 }
 
 func TestATimeAmongIndentedSettingsStaysWithTheServer(t *testing.T) {
@@ -64,27 +51,6 @@ func TestATimeAmongIndentedSettingsStaysWithTheServer(t *testing.T) {
 	assert.Equal(t, 9*time.Second, c.TTL)
 	assert.Equal(t, "300", value(c, "timeout"))
 	assert.Equal(t, usersOrigin+" columns id", "origin "+c.Origins[0].String())
-}
-
-func TestAWrongTimeBelowAnOriginDoesNotReachTheServer(t *testing.T) {
-	for _, file := range []string{
-		usersOrigin + "\n  ttl 300", usersOrigin + "\n  timeout 5", usersOrigin + " ttl 60s\n  ttl 300s",
-		"origin user:*\n  ttl 300\n  postgres://db/shop table users", usersOrigin + " \\\nTTL 100",
-	} {
-		warnings := strings.Join(loadText(t, file).Warnings, "\n")
-		assert.Regexp(t, `origin user:\* ignores an invalid line \(a.conf:2\): .*(ttl|timeout)`, warnings, file)
-		for range 2 {
-			c := loadText(t, file)
-			assert.Equal(t, []any{defaults().TTL, defaults().Timeout}, []any{c.TTL, c.Timeout}, file)
-			assert.Equal(t, time.Minute, c.Origins[0].TTL, file)
-			file = string(c.Rewrite([]byte(file)))
-			assert.Contains(t, file, garbledMark)
-		}
-	}
-	c := loadText(t, "hf 2s\n"+usersOrigin+" ttl 5m\n  ttl 10000")
-	assert.Equal(t, []any{10 * time.Second, 5 * time.Minute}, []any{c.TTL, c.Origins[0].TTL}, "the server needs it")
-	require.Len(t, c.Warnings, 1)
-	assert.Contains(t, c.Warnings[0], "applies to the server")
 }
 
 func TestATTLOfTheServerBelowAnOriginIsAWarning(t *testing.T) {

@@ -28,28 +28,39 @@ func TestProtectionsOfRedisAreKeptOrRefused(t *testing.T) {
 	assert.ErrorContains(t, err, "immutable")
 }
 
-func TestProtectionsThatDuvaLacksAreSkippedWithAWarning(t *testing.T) {
-	for _, tt := range []struct{ args, value, warning string }{
-		{"--min-slaves-to-write 1", "0", "majority"},
-		{"--min-replicas-to-write 1 --min-replicas-to-write 0", "0", ""},
-		{"--min-replicas-to-write 1 --min-slaves-max-lag 0", "0", ""},
-		{"--min-replicas-to-write 9", "0", "10 or more"},
-		{"--min-replicas-to-write 10", "10", ""},
-		{"--min-replicas-to-write 10 --min-replicas-max-lag 0", "10", ""},
-		{"--min-replicas-to-write 1 --replicated", "1", ""},
-		{"--min-replicas-to-write 2 --replicated", "0", "majority"},
-		{"--cluster-replica-no-failover yes --cluster", "no", "leader"},
-		{"--import-mode yes", "no", "IMPORT"},
+func TestAProtectionThatDuvaCannotHonorPreventsStartup(t *testing.T) {
+	for args, refusal := range map[string]string{
+		"--min-slaves-to-write 1":                                           "majority",
+		"--min-replicas-to-write 9":                                         "10 or more",
+		"--min-replicas-to-write 2 --replicated":                            "majority",
+		"--min-replicas-to-write 1 --cluster --replication-factor 2":        "majority",
+		"--cluster-slave-no-failover yes --cluster":                         "leader",
+		"--import-mode yes":                                                 "IMPORT",
+		"--import-mode":                                                     "IMPORT",
+		"--import-mode no --import-mode yse":                                "IMPORT",
+		"--import-mode yes --import-mode false":                             "",
+		"--cluster-replica-no-failover yes":                                 "", // no effect in Redis either
+		"--min-replicas-to-write 1 --min-replicas-to-write 0":               "",
+		"--min-replicas-to-write 1 --min-slaves-max-lag 0":                  "",
+		"--min-replicas-to-write 10":                                        "",
+		"--min-replicas-to-write 1 --replicated":                            "",
+		"--min-replicas-to-write 2 --replicated --join a:1,b:1,c:1,d:1,e:1": "",
 	} {
-		args := strings.Fields(tt.args)
-		name := strings.TrimPrefix(args[0], "--")
-		c, err := Load(args, nil, nil)
-		require.NoError(t, err, tt.args)
-		assert.Equal(t, []Pair{{name, tt.value}}, c.Get(glob, name), tt.args)
-		warnings := strings.Join(c.Warnings, "\n")
-		assert.Equal(t, tt.warning != "", strings.Contains(warnings, "(flag "+args[0]+"): "), warnings)
-		assert.Contains(t, warnings, tt.warning, tt.args)
+		_, err := Load(strings.Fields(args), nil, nil)
+		if refusal == "" {
+			assert.NoError(t, err, args)
+		} else {
+			assert.ErrorContains(t, err, refusal, args)
+		}
 	}
+	assert.ErrorContains(t, faults(t, nil, []string{"DUVA_IMPORT_MODE=yes"}, nil), "(DUVA_IMPORT_MODE)")
+	assert.True(t, load(t, "--min-replicas-to-write", "10", "--min-replicas-max-lag", "0").RefusesWrites())
+}
+
+func TestCheckReportsThatASmallClusterHonorsMinReplicas(t *testing.T) {
+	flags := []string{"--replicated", "--min-replicas-to-write", "1"}
+	assert.Contains(t, strings.Join(load(t, flags...).Notes, "\n"), "NOREPLICAS")
+	assert.Empty(t, load(t, append(flags, "--join", "a:1,b:1,c:1")...).Notes)
 }
 
 func TestABadValueOfASettingThatAReleaseSkippedIsOnlyAWarning(t *testing.T) {

@@ -62,26 +62,6 @@ func TestALineThatMayMeanProtectionIsNeverSkipped(t *testing.T) {
 	assert.NotContains(t, faults(t, []string{"--requirepass:s3cret"}, nil, nil).Error(), "s3cret")
 }
 
-func TestSettingsOfLaterReleasesAndOfModulesAreSkipped(t *testing.T) {
-	c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": "search.timeout 5\ncf-bucket-size 4\nuse-it no\nrequirepass 'a\u00a0b'"}))
-	require.NoError(t, err)
-	assert.Len(t, c.Warnings, 3)
-	assert.Equal(t, "a\u00a0b", c.RequirePass)
-}
-
-func TestAPasswordForRedisInTheEnvironmentGivesAWarning(t *testing.T) {
-	for env, warns := range map[string]bool{
-		"REDIS_PASSWORD=s3cret": true, "VALKEY_PASSWORD_FILE=f": true, "REDIS_ARGS=--requirepass=s3cret": true, "DUVA_REQUIREPASS=": true,
-		"REDIS_PASSWORD=": false, "REDIS_PASSWORD=s3cret DUVA_REQUIREPASS=s3cret": false,
-	} {
-		c, err := Load(nil, strings.Fields(env), nil)
-		require.NoError(t, err)
-		text := strings.Join(c.Warnings, "\n")
-		assert.Equal(t, warns, strings.Contains(text, "the server has no password"), env)
-		assert.NotContains(t, text, "s3cret")
-	}
-}
-
 // inDirectory writes files into a new working directory, and returns a function that loads settings there.
 func inDirectory(t *testing.T, files map[string]string) func(args ...string) *Config {
 	t.Chdir(t.TempDir())
@@ -99,7 +79,7 @@ func inDirectory(t *testing.T, files map[string]string) func(args ...string) *Co
 
 func TestIncludeFindsFilesAsRedisDoes(t *testing.T) {
 	load := inDirectory(t, map[string]string{
-		"d/a.conf": "hz 1\ntimeout 1", "d/b.conf": "hz 2\nlater-setting 1", "d/.c.conf": "garbled=", "a.conf": "hz 3", "here.conf": "hz 4", "[x].conf": "hz 5",
+		"d/a.conf": "hz 1\ntimeout 1", "d/b.conf": "hz 2\nactivedefrag yes", "d/.c.conf": "garbled=", "a.conf": "hz 3", "here.conf": "hz 4", "[x].conf": "hz 5",
 		"pattern": "include d/*.conf", "nothing": "hz 6\ninclude d/*.none", "dir": "dir d\ninclude a.conf", "before": "include a.conf\ndir d",
 		"beside": "dir d\ninclude here.conf", "both": "dir d\ninclude *.conf", "literal": "include [x].conf",
 	})

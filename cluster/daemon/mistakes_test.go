@@ -21,7 +21,7 @@ func (d directory) checkStrictly(args ...string) (status int, output string) {
 
 func TestAStrictCheckFailsAfterAWarning(t *testing.T) {
 	d := newDirectory(t)
-	d.write("duva.conf", "port 0\nmaxmemory 50mb\nmaxmemroy 100mb\nappendonyl yes\n")
+	d.write("duva.conf", "port 0\nmaxmemory 50mb\nactivedefrag yes\ndaemonize yes\n")
 	file := filepath.Join(d.path, "duva.conf")
 
 	status, out := runOnce(t, file, "--dir", d.path, "--check")
@@ -30,7 +30,7 @@ func TestAStrictCheckFailsAfterAWarning(t *testing.T) {
 
 	status, out = runOnce(t, file, "--dir", d.path, "--strict", "--check")
 	assert.Equal(t, exitUsage, status)
-	assert.Contains(t, out, "did you mean maxmemory?")
+	assert.Contains(t, out, "apply only to Redis: activedefrag")
 	assert.Contains(t, out, "--strict allows no warnings, but found 2")
 	assert.NotContains(t, out, "the settings are valid")
 
@@ -64,9 +64,8 @@ func TestAStrictCheckAllowsOnlyTheRunningServerToUseItsPorts(t *testing.T) {
 func TestCheckWarnsOfCommonMistakes(t *testing.T) {
 	ports := porttest.Free(t, 3)
 	d := newDirectory(t)
-	d.write("sentinel.conf", "sentinel monitor m 192.0.2.1 6379 2\nsentinel auth-pass m s3cret\n")
 	fill := strings.NewReplacer("$A", porttest.Address(ports[0]), "$B", porttest.Address(ports[1]),
-		"$C", porttest.Address(ports[2]), "$PEERS", porttest.Address(ports[0]+10_000), "$DIR", d.path,
+		"$C", porttest.Address(ports[2]), "$PEERS", porttest.Address(ports[0]+10_000),
 		"$PORT", strconv.Itoa(ports[2]), "$REMOTE", "192.0.2.1:6379,192.0.2.2:6379,192.0.2.3:6379")
 	for flags, want := range map[string]string{
 		"--replicated --join $REMOTE":                  "bind has only loopback addresses",
@@ -76,7 +75,6 @@ func TestCheckWarnsOfCommonMistakes(t *testing.T) {
 		"--replicated --join $PEERS,$B,$C":             "is this node's cluster port",
 		"--replicaof 192.0.2.1 6379":                   "Duva cannot be a replica of Redis",
 		"--replicated --slaveof 192.0.2.1 6379":        "Duva cannot be a replica of Redis",
-		"--include $DIR/sentinel.conf":                 "start the nodes with --replicated and sentinel-port",
 		"--loadmodule /opt/redistimeseries.so s3cret":  "time series will not work",
 		"--loadmodule /opt/libcell.so s3cret":          "the commands and data types of libcell.so will not work",
 		"--tls-cert-file a.pem --tls-key-file a.key":   "clients connect without TLS",
