@@ -35,6 +35,7 @@ var errFenceAbsent = errors.New("some nodes do not answer, and would accept writ
 // setFence applies min-replicas-to-write. The caller must hold the tokens of all actors.
 func (n *Node) setFence(cfg *config.Config) {
 	n.shared.SetGate(session.NoReplicas, cfg.RefusesWrites())
+	n.shared.SetMinReplicas(cfg.MinReplicas)
 	n.all.SetFenced(cfg.RefusesWrites())
 }
 

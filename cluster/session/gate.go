@@ -14,6 +14,8 @@ const (
 	NoReplicas
 	// Restoring is set together with Loading while a new cluster restores its keys: see passesRestore.
 	Restoring
+	// fewReplicas is like NoReplicas, but lasts only while a shard has too few voters: see SetMinReplicas.
+	fewReplicas
 )
 
 // Errors of redis src/server.c.
@@ -24,7 +26,7 @@ const (
 		"if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error."
 )
 
-// SetGate turns a reason on or off. Only one goroutine may call it at a time.
+// SetGate turns a reason on or off. Only one goroutine at a time may call it for a given reason.
 func (sh *Shared) SetGate(g Gate, on bool) {
 	if on {
 		sh.gate.Or(uint32(g))
@@ -41,7 +43,7 @@ func (sh *Shared) refusal(cmd *cache.Command, flags cache.Flags) string {
 	switch {
 	case sh.Refuses(NoWrites) && flags&cache.Write != 0:
 		return errNoWrites
-	case sh.Refuses(NoReplicas) && flags&cache.Write != 0:
+	case sh.Refuses(NoReplicas|fewReplicas) && flags&cache.Write != 0:
 		return cache.NoReplicas.Fault(nil)
 	case sh.Refuses(Loading) && flags&cache.Loading == 0:
 		return ErrLoading

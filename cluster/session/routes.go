@@ -40,6 +40,7 @@ type Route struct {
 	Held    bool   // this node has a complete replica, which READONLY connections may read
 	Address string // host:port of the leader, for MOVED; "": no leader is known
 	Peer    string // host:port where the leader expects other nodes
+	Voters  int    // the number of the shard's voting replicas; 0: unknown
 
 	// The shard is in this node's part: a client may take the node for its master, even if Led is false.
 	Flushed bool // FLUSHALL and FLUSHDB empty it
@@ -79,6 +80,7 @@ func (sh *Shared) SetRoutes(r *Routes) {
 		sh.complete(r, sh.Routes())
 	}
 	sh.routes.Store(r)
+	sh.checkReplicas()
 }
 
 // Routes returns the routes in force.
