@@ -45,7 +45,8 @@ type process struct {
 	now        func() time.Time
 	signals    chan os.Signal // signals are dropped if the buffer is full; they would change nothing
 	shutdown   chan struct{}  // signaled by the SHUTDOWN command
-	loaded     chan error     // receives the result of loading the RDB file, once
+	read       chan error     // receives the result of loading the RDB file, once
+	loaded     chan error     // receives the same result from awaitLoading
 	failed     chan error     // receives the error if the server cannot continue
 }
 
@@ -54,7 +55,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	report func(error)) int {
 	p := &process{
 		cfg: cfg, log: lines.Logger, recent: lines.Recent, nextSettings: next, report: report,
-		now: time.Now, signals: make(chan os.Signal, 8),
+		now: time.Now, signals: make(chan os.Signal, 8), read: make(chan error, 1),
 		shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
 	}
 	signal.Notify(p.signals, syscall.SIGTERM, syscall.SIGINT)
@@ -69,6 +70,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	disk := vfs.OS(cfg.Dir)
 	release, err := p.lockDirectory(disk)
 	defer release()
+	joined := cluster.HasMembersLog(disk)
 	if err == nil {
 		err = p.open(disk, level)
 	}
@@ -77,6 +79,10 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 		report(err)
 		return exitFailed
 	}
+	if joined { // a node may wait for its peers indefinitely before it is ready
+		restrictFiles(cfg, p.log)
+	}
+	go p.awaitLoading()
 	go p.server.Serve()
 	go p.operators.Serve()
 	status := p.wait()
@@ -196,6 +202,16 @@ func (p *process) endLoading(err error) {
 	if err != nil {
 		p.report(fmt.Errorf("cannot load the dump; fix the cause, or move the file away to start without its keys: %w",
 			err))
+	}
+	p.read <- err
+}
+
+// awaitLoading passes on the result of loading. An invalid RDB file is the last reason to refuse the startup, so only
+// now may the permissions of existing files change.
+func (p *process) awaitLoading() {
+	err := <-p.read
+	if err == nil {
+		restrictFiles(p.cfg, p.log)
 	}
 	p.loaded <- err
 }

@@ -81,5 +81,5 @@ func findFile(name string) (dir vfs.Disk, base string, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		file, err = name, nil
 	}
-	return vfs.OS(filepath.Dir(file)), filepath.Base(file), err
+	return vfs.Operators(filepath.Dir(file)), filepath.Base(file), err
 }

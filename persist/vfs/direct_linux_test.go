@@ -18,7 +18,7 @@ import (
 func allocatedFile(t *testing.T, size int64) (f osFile, synced *int, direct bool) {
 	synced = new(int)
 	count := func(f *os.File) error { *synced++; return datasync(f) }
-	file, err := osDisk{t.TempDir(), syncs{file: count}}.Open("f", Create)
+	file, err := osDisk{top: t.TempDir(), syncs: syncs{file: count}}.Open("f", Create)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = file.Close() })
 	require.NoError(t, file.Allocate(size))

@@ -49,3 +49,6 @@ func copyAccess(f *os.File, from fs.FileInfo) {
 func sameGroup(a, b fs.FileInfo) bool {
 	return a.Sys().(*syscall.Stat_t).Gid == b.Sys().(*syscall.Stat_t).Gid
 }
+
+// hasOwnGroup reports whether a file belongs to the group of this process.
+func hasOwnGroup(info fs.FileInfo) bool { return int(info.Sys().(*syscall.Stat_t).Gid) == os.Getegid() }

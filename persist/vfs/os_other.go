@@ -24,3 +24,6 @@ func copyAccess(f *os.File, from fs.FileInfo) { _ = f.Chmod(from.Mode().Perm()) 
 
 // sameGroup reports true, because copyAccess does not keep a group on this system.
 func sameGroup(_, _ fs.FileInfo) bool { return true }
+
+// hasOwnGroup reports true, for the same reason.
+func hasOwnGroup(fs.FileInfo) bool { return true }

@@ -139,7 +139,7 @@ func TestANewFileHasThePermissionsOfTheOldOne(t *testing.T) {
 	for _, perm := range []fs.FileMode{0o600, 0o640, 0o666, 0o444} {
 		require.NoError(t, os.WriteFile(top+"/old", nil, 0o600))
 		require.NoError(t, os.Chmod(top+"/old", perm))
-		f, err := OS(top).OpenNew("new", "old")
+		f, err := Operators(top).OpenNew("new", "old")
 		require.NoError(t, err)
 		_, err = f.WriteAt([]byte("x"), 0)
 		require.NoError(t, err)

@@ -45,7 +45,7 @@ func (s *servers) startFromFile(file string, settings ...string) {
 	s.awaitReady(0)
 }
 
-// checkModes walks a directory. The files with these names must be private, and all others must follow the umask. Of
+// checkModes walks a directory. The files with these names must be private, and all others closed to other users. Of
 // those, only the log and the manifests of backups may have the password or its hash.
 func checkModes(t *testing.T, top string, private ...string) {
 	t.Helper()
@@ -60,6 +60,9 @@ func checkModes(t *testing.T, top string, private ...string) {
 		require.NoError(t, err)
 		content, err := os.ReadFile(path)
 		name := strings.TrimPrefix(path, top+"/")
+		if strings.HasPrefix(name, "n") {
+			assert.Zero(t, info.Mode()&0o007, name)
+		}
 		if info.Mode() == 0o600 {
 			found = append(found, name)
 		} else if secret.Match(content) {
