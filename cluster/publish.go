@@ -75,6 +75,7 @@ func (a *memberActor) route(v *view.View, f *health.Facts) *session.Routes {
 		route.Led = f.Serves(s)
 		loads := r.Loading && !route.Led && f.Reports[groups.Of(s)].View.Loading
 		route.Held = a.usable(f.Facts, s) && !loads && !a.readiness.Bypasses(f.Facts, s)
+		route.Voters = groups.Voters(f.Members(groups.Of(s)))
 		if !route.Led {
 			route.Address = v.Address(s)
 			if leader := lastLeader(v, s); leader != nil {

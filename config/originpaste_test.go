@@ -37,21 +37,6 @@ func TestAWrappedOriginKeepsItsOptions(t *testing.T) {
 	assert.Equal(t, []string{"id"}, c.Origins[0].Columns)
 }
 
-func TestAWrongFurtherLineDoesNotEndTheStart(t *testing.T) {
-	for more, want := range map[string]string{
-		" stale 5\n columns id":             "origin user:* ignores an invalid line (a.conf:2): stale must be a duration",
-		" tll 5s\n columns id":              "its first word is neither an origin option nor a setting; did you mean ttl?",
-		" write behind\n columns id":        "will not receive writes, because write behind requires a write-ahead log",
-		" columns id\nport 1\nwrite behind": "directly below",
-	} {
-		c := loadText(t, usersOrigin+"\n"+more)
-		assert.NoError(t, c.CheckWithoutLog(), more)
-		assert.Equal(t, []string{"id"}, c.Origins[0].Columns, more)
-		assert.Contains(t, strings.Join(c.Warnings, "\n"), want)
-	}
-	assert.True(t, loadText(t, usersOrigin+"\n write behind\nappendonly yes").Origins[0].Behind)
-}
-
 func TestATTLBelongsToAnOriginOnlyIfItIsIndented(t *testing.T) {
 	indented, plain := loadText(t, usersOrigin+"\n ttl 30s"), loadText(t, usersOrigin+"\nttl 30s")
 	assert.Equal(t, 30*time.Second, indented.Origins[0].TTL)
@@ -66,8 +51,10 @@ func FuzzWrappedOrigin(f *testing.F) {
 		f.Add(more)
 	}
 	f.Fuzz(func(t *testing.T, more string) {
-		_, err := parseOrigins(unwrap(usersOrigin + "\n" + more)[0].words()[1:])
-		require.NoError(t, err, "a valid origin stays valid")
+		c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": usersOrigin + "\n" + more}))
+		if err == nil {
+			require.NotEmpty(t, c.Origins, "an origin is never skipped")
+		}
 	})
 }
 

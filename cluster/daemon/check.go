@@ -37,7 +37,10 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 	}
 	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined))
 	filesErr := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
-	return users, warnings, errors.Join(usersErr, passwordErr, filesErr, checkRedisCluster(cfg, disk))
+	unread, unreadErr := cfg.CheckVariables(cluster.IsOpen(users, disk), persist.Exists(disk) == nil)
+	warnings = append(warnings, unread...)
+	noteExposedFiles(cfg)
+	return users, warnings, errors.Join(usersErr, passwordErr, unreadErr, filesErr, checkRedisCluster(cfg, disk))
 }
 
 // checkRedisCluster refuses to create a single-node cluster in place of a Redis Cluster node that has peers.
