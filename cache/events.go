@@ -21,9 +21,13 @@ type Event struct {
 
 	Logged Logged // of the call. Shared is set only for a message that all replicas note
 
+	// Lost means that the event stands for discarded events with this Name and DB, whose keys all start with Channel.
+	// See Gain.LimitEvents.
+	Lost bool
+
 	// Only for a message:
-	Channel string
 	Message MessageKind
+	Channel string
 	Time    Millis // of the log entry, if Logged.Shared is set
 	Count   *int64 // see Call.Count; may be nil
 }
@@ -89,10 +93,15 @@ func (s *Space) HasEvents() bool {
 // TakeEvents appends the collected events to the list and forgets them. The events of one owner are in their order.
 func (s *Space) TakeEvents(to []Event) []Event {
 	for _, st := range s.stores {
-		if len(st.events) > 0 {
+		switch {
+		case len(st.events) == 0:
+			continue
+		case to == nil:
+			to = st.events
+		default:
 			to = append(to, st.events...)
-			st.events = nil
 		}
+		st.events, st.buffered = nil, buffered{}
 	}
 	return to
 }
@@ -120,6 +129,7 @@ func (s *Space) message(c *Call, kind MessageKind, channel, message string) {
 	}
 	st := s.messageStore(c)
 	st.events = append(st.events, e)
+	st.buffered.messages += e.bytes()
 }
 
 // messageStore returns the store that keeps the messages of a call. Those of one log are in one store.
@@ -180,6 +190,7 @@ func (s *Space) fieldEvent(c *Call, db int, k *Key, e *fieldEvent) {
 	before := len(st.events)
 	if s.eventIn(c, db, k, EventHash, e.name); len(st.events) > before {
 		st.events[before].Fields = string(e.fields)
+		st.buffered.keyspace += int64(len(e.fields))
 	}
 }
 
@@ -223,6 +234,7 @@ func (s *Space) eventIn(c *Call, db int, k *Key, class EventClass, name string) 
 		e := Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed, Step: c.Step}
 		e.Logged.Index, e.Logged.Call = c.Logged.Index, c.Logged.Call
 		st.events = append(st.events, e)
+		st.buffered.keyspace += e.bytes()
 	}
 }
 

@@ -217,7 +217,7 @@ type Tally struct {
 	claim    claim      // for the running command, unless that is a Job, which has its own claim
 	built    *builtKeys // may be nil
 	deleted  int64      // bytes that the current transaction deleted but that are not freed yet
-	spent    bool       // a script ended with more than 1/8 of the bound used
+	spent    bool       // a script ended with more than 1/8 of the bound used, or with many messages
 	stopped  bool       // a command exceeded the bound, so the rest of its transaction must not write
 	overlong bool       // a command's reply to the script was too long
 }
@@ -226,6 +226,7 @@ type Tally struct {
 type sums struct {
 	added     int64
 	uncounted int64 // upper bound on what scripts added before their Gains started measuring
+	messages  int64 // size of the messages that scripts have published; see growth_events.go
 	exceeded  bool
 }
 

@@ -15,6 +15,8 @@ type Gain struct {
 	rules   budgetRules // for the running script; nil if it has no bound
 	current scriptBudget
 	frozen  frozenBudgets
+
+	discardAt int64 // size of the buffered keyspace events at which to discard again; 0 if none were discarded
 }
 
 // budgetRules is the budget for one feature level. Its methods implement Gain's.
@@ -56,14 +58,18 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 		s.DoScripted(c, cost, g.Spend)
 		return true
 	}
-	return g.rules.do(s, c, cost)
+	fits := g.rules.do(s, c, cost)
+	if s.storeOf(c).buffered.keyspace > smallRoom {
+		g.LimitEvents(s)
+	}
+	return fits
 }
 
 // End adds the script's usage to its Tally, and resets the Gain.
 func (g *Gain) End(s *Space) {
 	if g.rules != nil {
 		g.rules.end(s)
-		g.rules = nil
+		g.rules, g.discardAt = nil, 0
 	}
 }
 
@@ -72,7 +78,7 @@ func (g *Gain) End(s *Space) {
 //
 //  1. Every script is allowed to start, however full the server is.
 //  2. Its net growth must fit in its room. Moving data is therefore free, and so is storing its arguments.
-//  3. Its Lua values and its commands' working memory must fit in the rest of the room plus the spare memory.
+//  3. Its Lua values, messages and commands' working memory must fit in the rest of the room plus the spare memory.
 //  4. Excess growth aborts it only at a command that adds data, and before that command changes anything.
 type scriptBudget struct {
 	scriptUsage
@@ -83,6 +89,8 @@ type scriptBudget struct {
 	removed   int64 // bytes removed before measuring started
 	copied    int64 // how far the keys may exceed the room; see mayCopy
 	tolerance int64 // how far an estimate may exceed the room before large containers are measured again
+
+	messageCharge int64 // how much its messages reduce its room; see admitMessage
 }
 
 func (b *scriptBudget) begin(g *Gain, script *Call, bound Mebibytes) {
@@ -116,7 +124,7 @@ func (b *scriptBudget) luaRoom() int64 {
 	if b.own.overlong {
 		return 1
 	}
-	bytes := b.room - b.own.added + b.spare - b.reply
+	bytes := b.room - b.own.added + b.spare - b.reply - b.messageCharge
 	// Add headroom after the first write. A script whose values nearly fill its memory is then aborted before it
 	// writes, rather than afterwards over a few bytes.
 	if b.wrote {
@@ -130,6 +138,7 @@ func (b *scriptBudget) end(s *Space) {
 		b.correctEstimates(s)
 		b.own.added -= min(b.arguments, max(b.own.added, 0)) // as with commands, the arguments don't count
 		b.addTo(t)
+		b.tallyMessages(t)
 		t.deleted += b.removed
 		if t.added > b.bound.Bytes()/8 {
 			t.spent = true

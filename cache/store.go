@@ -97,11 +97,12 @@ type store struct {
 	tap      *tap    // nil: no effects are sent
 	fenced   bool    // see Space.SetFenced
 	notify   EventClass
-	events   []Event // since TakeEvents
-	refusing bool    // commands that need memory fail: see Space.SetRefusing
-	lfu      bool    // the policy is LFU, so places count accesses: see access.go
-	period   int64   // in which accesses get fine stamps: see evict_clock.go
-	unaged   uint32  // the pages below this number may have fine stamps of the period before
+	events   []Event  // since TakeEvents
+	buffered buffered // their size
+	refusing bool     // commands that need memory fail: see Space.SetRefusing
+	lfu      bool     // the policy is LFU, so places count accesses: see access.go
+	period   int64    // in which accesses get fine stamps: see evict_clock.go
+	unaged   uint32   // the pages below this number may have fine stamps of the period before
 	reads    readList
 
 	lhd       *lhdStore // nil: the policy is another one

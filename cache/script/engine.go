@@ -138,6 +138,7 @@ func (e *Engine) start() {
 		if e.trial != nil {
 			return e.trial.checkSteps()
 		}
+		e.growth.LimitEvents(e.space)
 		e.reportGrowth()
 		return e.store.runs.look(e)
 	}

@@ -138,7 +138,9 @@ func (a *nodeActor) publishEvents(h happened) {
 			a.publishEffect(m, &e)
 			continue
 		}
-		if !a.home.take(&e) {
+		if e.Lost { // the home shard's feed notices the gap, because the event is not taken
+			a.dropSubscribersOf(&e)
+		} else if !a.home.take(&e) {
 			a.publishEvent(&e)
 		}
 	}
