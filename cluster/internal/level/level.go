@@ -249,6 +249,8 @@ const (
 )
 
 // Level 13, of release 2.0.0.
+//
+//   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
 const (
 	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
 	// the configuration takes effect at a restart.
