@@ -251,6 +251,8 @@ const (
 // Level 13, of release 2.0.0.
 //
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
+//   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
+//     updated as often as a path matches it
 const (
 	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
 	// the configuration takes effect at a restart.
