@@ -114,6 +114,7 @@
 //	alive.go                     starts the failure detector
 //	question.go                  requests between nodes, and their answers
 //	peerauth.go                  proposes the demands on the cluster port, and keeps their files
+//	open.go                      tells whether a server would admit clients without a password
 //	channels.go                  Pub/Sub between nodes, and forwarded commands
 //	homeevents.go                carries the keyspace events of the home between nodes
 //	crossnode.go                 client hints, shared lookups and memory reports

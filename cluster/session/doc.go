@@ -37,7 +37,7 @@
 //	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go saves round trips;
 //	                          round_publish.go has messages, also of transactions; sharing.go joins clients; sizes.go
 //	users                     auth.go; rights.go; audit.go
-//	refusing and waiting      gate.go; restrict.go; pause.go has CLIENT PAUSE; mute.go has CLIENT REPLY
+//	refusing and waiting      gate.go; minreplicas.go; restrict.go; pause.go has CLIENT PAUSE; mute.go has CLIENT REPLY
 //	transactions              multi.go queues; exec.go runs; watch.go; pipelined_txns.go lets them share a log entry
 //	scripts                   script.go routes them; script_call.go gives them their facts
 //	routing                   routes.go decides MOVED; replicated.go hides the cluster; databases.go; flush.go;
