@@ -24,6 +24,9 @@ func (us *Users) Admins() (passwords [][sha256.Size]byte, guarded bool) {
 				passwords[0], passwords[len(passwords)-1] = sum, passwords[0]
 			}
 		}
+		for _, sum := range us.renewal.valid(u) { // a node that has restarted knows only the latest one
+			passwords = append(passwords, sum)
+		}
 	}
 	return passwords, guarded || !us.Default().Open()
 }

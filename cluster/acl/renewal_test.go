@@ -21,3 +21,16 @@ func TestARenewalEndsWithTheOldPassword(t *testing.T) {
 	require.NoError(t, err)
 	assert.Nil(t, users.Authenticate(acl.Default, []byte("next")))
 }
+
+func TestTheLastFourRenewalsStayValid(t *testing.T) {
+	users, err := acl.RequirePassword(newUsers(), "0")
+	require.NoError(t, err)
+	for _, next := range []string{"1", "2", "3", "1", "1", "4", "5", "0"} {
+		users = users.Renew("0", next)
+	}
+	for password, valid := range map[string]bool{"0": true, "1": true, "2": false, "3": true, "4": true, "5": true} {
+		assert.Equal(t, valid, users.Authenticate(acl.Default, []byte(password)) != nil, password)
+	}
+	admins, _ := users.Admins()
+	assert.Len(t, admins, 5, "a node may join with any of them")
+}

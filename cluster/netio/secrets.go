@@ -23,8 +23,9 @@ func (s *Server) followSecrets(cfg *config.Config) {
 		if peers != nil {
 			peers.later.Store(&next.Later)
 		}
-		oldWorks := s.node.Users().Authenticate("default", []byte(cfg.RequirePass)) != nil
-		s.node.ReportSecrets(next.Password != cfg.RequirePass && oldWorks, next.Later != nil)
+		users := s.node.Users()
+		firstWorks := next.Password != cfg.RequirePass && users.Authenticate("default", []byte(cfg.RequirePass)) != nil
+		s.node.ReportSecrets(firstWorks || users.RenewedBesides(next.Password), next.Later != nil)
 		known = next
 	}
 }
