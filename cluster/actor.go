@@ -126,6 +126,7 @@ type memberActor struct {
 	edits           shareddefs.Queue
 	indexes         *indexset.Set // the definitions that this version can read
 	settings        sharedSettings
+	userEdits       userEdits
 	nextDemands     time.Duration // the earliest time of the next proposal: see proposeDemands
 	passwordMark    passwordMark
 	databasesOnDisk keptDatabases
@@ -164,6 +165,7 @@ func newMemberActor(m *Member) *memberActor {
 		meta:      metaReplica{applied: *topology.New(cfg.Shards), refused: map[raft.Index]string{}},
 		waiting:   map[uint64]func(raft.Outcome){},
 		discovery: clusterjoin.Discovery{Targets: cfg.Join, MayFound: cfg.Cluster || cfg.Replicated},
+		userEdits: userEdits{config: configuredUsers(cfg, m.ownUsers)},
 		readiness: health.Readiness{Replicated: cfg.Replicated, InMemory: cfg.InMemory()},
 	}
 }
@@ -258,6 +260,7 @@ func (a *memberActor) beat() {
 	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSpread()
 	a.keepSettings()
+	a.keepUserEdits()
 
 	// The members.
 	a.compareSettings()

@@ -152,8 +152,12 @@ func (m *Member) Facts() *findings.Cluster {
 
 // Obstacle implements node.Cluster.
 func (m *Member) Obstacle() string {
-	if obstacle := m.obstacle.Load(); obstacle != nil {
+	switch obstacle := m.obstacle.Load(); {
+	case obstacle == nil:
+		return "the server is starting" // the node's actors run before Start has published anything
+	case *obstacle == "" && m.editsUsers.Load():
+		return "this node has not compared its configured users with the cluster's yet"
+	default:
 		return *obstacle
 	}
-	return "the server is starting" // the node's actors run before Start has published anything
 }

@@ -23,7 +23,7 @@ func (a *memberActor) learnTexts(t *topology.Topology) {
 		a.keepTexts()
 		switch kind {
 		case shareddefs.Users:
-			a.m.applyUsers(&before, next)
+			a.learnUsers(&before, next)
 		case shareddefs.Libraries:
 			a.m.applyLibraries(next)
 		case shareddefs.Demands:

@@ -34,6 +34,7 @@ type server struct {
 	seat   int // the server whose addresses it has: its own number, unless two servers have exchanged their addresses
 	disk   *vfs.Sim
 	flags  []string // further settings of its next start
+	etc    *vfs.Sim // holds its aclfile; may be nil
 
 	// The addresses for clients and for other nodes; see locate.
 	client string
@@ -186,8 +187,11 @@ func (s *server) start() {
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Shutdown: func() { s.stop(nil) }}
 	ports.Cores, ports.Memory = max(1, w.Plan.Cores), w.Plan.RAM
 	ports.CompressAll = s.compressesAll()
-	if len(cfg.Users) > 0 {
-		ports.Users, err = node.LoadUsers(cfg, nil)
+	if s.etc != nil {
+		ports.Files = func(path string) (vfs.Disk, string, error) { return s.etc, path, nil }
+	}
+	if len(cfg.Users) > 0 || cfg.ACLFile != "" {
+		ports.Users, err = node.LoadUsers(cfg, ports.Files)
 		if err != nil {
 			panic("clustertest: users: " + err.Error())
 		}

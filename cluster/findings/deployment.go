@@ -8,7 +8,7 @@ import (
 
 // Deployment describes what the server would find if it restarted.
 type Deployment struct {
-	PasswordChanged bool // the requirepass file has a new password, and the old one still works
+	PasswordChanged bool // the requirepass file has changed, and an earlier password still works
 	SecretChanged   bool // likewise for cluster-secret-file
 	Restores        bool // restore-from is set, or its file may still be in the directory
 	PasswordIgnored bool // the default user does not accept the password in the requirepass file
@@ -17,8 +17,6 @@ type Deployment struct {
 	StartFault  error  // why startup would reject the settings, secrets or users
 	TLSFault    error  // why the server rejects its changed TLS files
 	UnsavedUser string // a user that a restart would add, delete or change, if any
-
-	IgnoredUsers string // quoted names of the users that differ between the configuration and the cluster
 }
 
 // fileUnusable has a delay, because a certificate and its key are replaced one after the other.
@@ -46,26 +44,8 @@ var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minu
 		}
 	}}
 
-// usersIgnored waits a minute, so that an operator has time to edit the files on all nodes. Right after startup it
-// fires immediately, because the restart was probably meant to apply those files.
-var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minute,
-	certain: func(f *Facts) bool { return f.Now < time.Minute },
-	when: "a user that this node's configuration defines, or used to define, has differed from the cluster's since " +
-		"startup or for a minute",
-	advice: "To apply one user, run ACL SETUSER with its name, reset and its rules, or ACL DELUSER if you deleted its " +
-		"line. For requirepass, run ACL SETUSER default resetpass >password. ACL LOAD applies the whole aclfile, but " +
-		"deletes every user that is not in the file, including those created with ACL SETUSER. To keep the cluster's " +
-		"version instead, edit the configuration to match ACL LIST, or run ACL SAVE on each node. To keep a user " +
-		"whose line you deleted, delete the file had-users in dir.",
-	find: func(f *Facts, found func(string, string)) {
-		if names := f.Deployment.IgnoredUsers; names != "" {
-			found("", "The cluster stores its own users and passwords, so even a restart does not apply this node's "+
-				"configuration or aclfile. These users differ: "+names+".")
-		}
-	}}
-
 func findChangedSecrets(f *Facts, found func(string, string)) {
-	const both = " has changed. This server accepts the new one, and also accepts the old one until it restarts."
+	const both = " has changed. This server accepts the new one, and also accepts earlier ones until it restarts."
 	if f.Deployment.PasswordChanged {
 		found("requirepass", "The password in requirepass-file or DUVA_REQUIREPASS_FILE"+both)
 	}

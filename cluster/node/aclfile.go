@@ -11,6 +11,7 @@ import (
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/cluster/internal/command/rename"
+	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
@@ -180,9 +181,23 @@ func aclLoad(a *nodeActor, c *Client, call *cache.Call) {
 			done(err)
 			return
 		}
-		rememberUsers(n, next)
-		n.changeUsers(func(*acl.Users) (*acl.Users, error) { return next, nil }, done)
+		n.changeUsers(func(*acl.Users) (*acl.Users, error) { return next, nil }, func(err error) {
+			if err != nil {
+				done(err)
+				return
+			}
+			n.adoptUsers(next, func() { done(nil) })
+		})
 	}, done)
+}
+
+// adoptUsers tells the cluster, if there is one, which users the aclfile has, and then calls done.
+func (n *Node) adoptUsers(users *acl.Users, done func()) {
+	if cluster, ok := n.ports.Cluster.(nodeports.UsersOwner[*config.Config, *acl.Users]); ok {
+		cluster.AdoptUsers(users, done)
+		return
+	}
+	done()
 }
 
 // aclSave: ACL SAVE
@@ -199,12 +214,11 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 		err := writePrivate(n.ports.Files, path, text)
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)
-			err = errors.New(errACLSave)
-		} else {
-			rememberUsers(n, users)
-			err = n.discardRestored(datadir.UsersSuffix)
+			done(errors.New(errACLSave))
+			return
 		}
-		done(err)
+		err = n.discardRestored(datadir.UsersSuffix)
+		n.adoptUsers(users, func() { done(err) })
 	}, done)
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"slices"
 	"sync"
 
 	"duva/actor"
@@ -56,6 +57,17 @@ func (a *nodeActor) expel() {
 	if len(blocked) > 0 {
 		new(actor.Hold).StartAfter(a.node.sys, 0, func() { a.node.refuseWaiters(blocked) }, a.node.shardTokens()...)
 	}
+}
+
+// DisconnectUsers disconnects the clients that are logged in as one of the named users. Any goroutine may call it.
+func (n *Node) DisconnectUsers(names []string) {
+	n.certainly(task(func() {
+		for _, c := range n.nodeActor.byID(nil) {
+			if p := c.public.profile.Load(); p != nil && p.user != nil && slices.Contains(names, p.user.Name()) {
+				c.Disconnect("the configuration has revoked a password of its user")
+			}
+		}
+	}))
 }
 
 // refuseWaiters ends the blocking commands that their users may not run any longer. The caller holds all shard actors.

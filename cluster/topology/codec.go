@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/binreader"
+	"duva/cluster/internal/level"
 	"duva/raft"
 )
 
@@ -110,7 +111,7 @@ func ParseEntry(b []byte) (Entry, error) {
 		e.Places = append(e.Places, Place{Shard: int(d.varint()), Want: d.want()})
 	}
 	if _, l := new(Topology).of(e.Kind); l != nil {
-		for range d.length(2 * MaxUsers) { // it may delete all of them and set as many others
+		for range d.length(2*MaxUsers + 1) { // it may delete all of them, and set as many others and the record
 			e.Texts = append(e.Texts, TextChange{Text: d.named(), Delete: d.bool()})
 		}
 	}
@@ -127,19 +128,22 @@ func ParseEntry(b []byte) (Entry, error) {
 func (t *Topology) Encode() []byte {
 	dst := t.encodeNodes()
 	if t.Level >= UsersLevel {
-		dst = AppendTexts(dst, &t.Users)
+		dst = appendList(dst, &t.Users)
 	}
 	if t.Level >= LibrariesLevel {
-		dst = AppendTexts(dst, &t.Libraries)
+		dst = appendList(dst, &t.Libraries)
 	}
 	if t.Level >= DoorLevel {
-		dst = AppendTexts(dst, &t.Door)
+		dst = appendList(dst, &t.Door)
 	}
 	if t.Level >= indexesLevel {
-		dst = AppendTexts(dst, &t.Indexes)
+		dst = appendList(dst, &t.Indexes)
 	}
 	if t.Level >= settingsLevel {
-		dst = AppendTexts(dst, &t.Settings)
+		dst = appendList(dst, &t.Settings)
+	}
+	if t.Level >= level.ConfiguredUsers {
+		dst = appendString(dst, t.Users.Record)
 	}
 	return t.appendSpread(dst)
 }
@@ -212,6 +216,9 @@ func Decode(b []byte) (*Topology, error) {
 	if t.Level >= settingsLevel {
 		t.Settings = d.texts()
 	}
+	if t.Level >= level.ConfiguredUsers {
+		t.Users.Record = d.text(maxTextsBytes)
+	}
 	d.spread(t)
 	if err := d.end(); err != nil {
 		return nil, err
@@ -237,8 +244,17 @@ func appendTraits(dst []byte, t Traits) []byte {
 	return binary.AppendVarint(appendString(dst, t.Zone), int64(t.Databases))
 }
 
-// AppendTexts appends the encoding of texts to dst.
+// AppendTexts appends the encoding of texts to dst. Nothing may follow it.
 func AppendTexts(dst []byte, u *Texts) []byte {
+	dst = appendList(dst, u)
+	if u.Record == "" { // the format below level.ConfiguredUsers
+		return dst
+	}
+	return appendString(dst, u.Record)
+}
+
+// appendList appends texts without their record.
+func appendList(dst []byte, u *Texts) []byte {
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(u.Version)), uint64(len(u.List)))
 	for i := range u.List {
 		dst = appendText(dst, &u.List[i])
@@ -250,6 +266,11 @@ func AppendTexts(dst []byte, u *Texts) []byte {
 func ParseTexts(b []byte, kind Kind) (Texts, error) {
 	d := decoder{binreader.At(b)}
 	u := d.texts()
+	if kind == UsersEntry && len(d.Rest) > 0 {
+		if u.Record = d.text(maxTextsBytes); u.Record == "" {
+			d.Fail()
+		}
+	}
 	if err := d.end(); err != nil {
 		return Texts{}, err
 	}

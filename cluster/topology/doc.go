@@ -18,7 +18,7 @@
 //	PlaceEntry      changes the wanted replicas of some shards
 //	FactorEntry     changes the replication factor
 //	LevelEntry      raises the level: the format and behaviour on which the releases of all members agree
-//	UsersEntry      adds, changes and deletes users
+//	UsersEntry      adds, changes and deletes users, and replaces the record of the configured ones
 //	LibrariesEntry  does the same for libraries of functions
 //	DoorEntry       does the same for the texts that protect the cluster port
 //	IndexesEntry    does the same for the definitions of search indexes

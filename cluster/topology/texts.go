@@ -18,6 +18,11 @@ const (
 	// another node.
 	maxTextsBytes = 2 << 20
 
+	// MaxRecordBytes is the largest size of Texts.Record. It fits into a question together with all users.
+	MaxRecordBytes = 960 << 10
+	// RecordName is the name under which a UsersEntry sets Texts.Record. A user's name cannot contain a space.
+	RecordName = "configured users"
+
 	// UsersLevel is the lowest level on which a cluster has users. The releases before would lose them.
 	UsersLevel = level.Users
 	// LibrariesLevel is the same for libraries of functions.
@@ -35,6 +40,10 @@ const (
 type Texts struct {
 	Version raft.Index // of the last entry that changed them; 0: none has
 	List    []Text     // by name
+
+	// Record describes the users in the members' configurations (see package useredits). Only Topology.Users has one,
+	// from level.ConfiguredUsers on.
+	Record string
 }
 
 // Text is a text with a name. This package does not know its syntax.
@@ -159,8 +168,22 @@ func (l *limits) check(all []Text) string {
 // entry must not be proposed, because ParseEntry may reject it.
 func (e *Entry) CheckTexts() (refusal string) {
 	none, l := new(Topology).of(e.Kind)
-	_, refusal = none.with(e.Texts, l)
+	changes, record := e.splitRecord("")
+	if len(record) > MaxRecordBytes {
+		return fmt.Sprintf("the record of the configured users would have %d bytes; the limit is %d", len(record),
+			MaxRecordBytes)
+	}
+	_, refusal = none.with(changes, l)
 	return refusal
+}
+
+// splitRecord returns an entry's changes to a list, and the record that replaces the present one.
+func (e *Entry) splitRecord(present string) (changes []TextChange, record string) {
+	at := slices.IndexFunc(e.Texts, func(c TextChange) bool { return c.Name == RecordName })
+	if e.Kind != UsersEntry || at < 0 {
+		return e.Texts, present
+	}
+	return slices.Delete(slices.Clone(e.Texts), at, at+1), e.Texts[at].Body
 }
 
 // changeTexts carries out a UsersEntry or a LibrariesEntry.
@@ -172,9 +195,13 @@ func (t *Topology) changeTexts(e *Entry) (refusal string) {
 	if e.Base != texts.Version {
 		return fmt.Sprintf("the %s have changed from version %d to %d", l.all, e.Base, texts.Version)
 	}
-	next, refusal := texts.with(e.Texts, l)
+	changes, record := e.Texts, texts.Record
+	if t.Level >= level.ConfiguredUsers {
+		changes, record = e.splitRecord(record)
+	}
+	next, refusal := texts.with(changes, l)
 	if refusal == "" {
-		texts.List = next
+		texts.List, texts.Record = next, record
 	}
 	return refusal
 }

@@ -39,7 +39,7 @@ func TestEntriesChangeUsers(t *testing.T) {
 		before := slices.Clone(old.Users.List)
 		index := raft.Index(20 + i)
 		require.Empty(t, top.Apply(index, &Entry{Kind: UsersEntry, Base: top.Users.Version, Texts: step.changes}))
-		assert.Equal(t, Texts{index, step.want}, top.Users)
+		assert.Equal(t, Texts{Version: index, List: step.want}, top.Users)
 		assert.Equal(t, before, old.Users.List, "a copy has changed")
 		since, refusal := old.Users.with(top.Users.Since(&old.Users), &userLimits)
 		assert.Empty(t, refusal)

@@ -172,7 +172,7 @@ func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	if !bytes.Equal(next.appendSpread(next.encodeNodes()), t.appendSpread(t.encodeNodes())) {
 		next.Version = index
 	}
-	if !slices.Equal(next.Users.List, t.Users.List) {
+	if !slices.Equal(next.Users.List, t.Users.List) || next.Users.Record != t.Users.Record {
 		next.Users.Version = index
 	}
 	if !slices.Equal(next.Libraries.List, t.Libraries.List) {

@@ -19,9 +19,15 @@ type Rewriter interface {
 // SyncTimer is a Cluster that reports the total time spent syncing its log since startup.
 type SyncTimer interface{ SyncTime() time.Duration }
 
-// UsersOwner is a Cluster that reports whether it stores its own users. If so, they replace the configured ones, but
-// requirepass still applies unless the cluster stores the default user.
-type UsersOwner interface{ OwnsUsers() bool }
+// UsersOwner is a Cluster that can store its own users, and follows the edits of each node's configuration. Config is
+// *config.Config and Users is *acl.Users, which this package cannot import. Any goroutine may call the methods.
+type UsersOwner[Config, Users comparable] interface {
+	// UsersAfterRestart returns the users that this node would have after a restart with cfg, which defines own.
+	UsersAfterRestart(cfg Config, own Users) (Users, error)
+	// AdoptUsers records that the aclfile now has these users, after ACL LOAD or ACL SAVE. The next startup then does
+	// not mistake them for an edit. done is called from any actor.
+	AdoptUsers(users Users, done func())
+}
 
 // PeerLines is a Cluster that can open a dedicated connection (a line) to each address in session.Routes.Peers. Line is
 // node.Line, which this package cannot import.

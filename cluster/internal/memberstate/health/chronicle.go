@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"duva/cluster/findings"
@@ -57,7 +58,7 @@ func (c *Chronicle) Compare(v *view.View, now time.Duration, note func(kind, tex
 			c.compareMembers(&before, note)
 			c.comparePlaces(&before, note)
 		}
-		if c.topo.Users.Version != before.Users.Version {
+		if c.topo.Users.Version != before.Users.Version && !slices.Equal(c.topo.Users.List, before.Users.List) {
 			note(findings.UserEvent, "The cluster's ACL users changed.")
 		}
 		c.compareSplits(&before, note)

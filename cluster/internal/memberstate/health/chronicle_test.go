@@ -44,6 +44,6 @@ func TestChangesOfTheClusterAreEvents(t *testing.T) {
 		"member: b:1 was removed from the cluster.",
 		"setting: The replication factor changed from 2 to 3.", "move: d:1 is getting a replica of shard 0."},
 		look(9, next, byA, byB))
-	next.Users.Version = 3
+	next.Users = topology.Texts{Version: 3, List: []topology.Text{{Name: "app", Body: "on"}}}
 	assert.Equal(t, []string{"user: The cluster's ACL users changed."}, look(10, next, byA, byB))
 }

@@ -17,5 +17,6 @@ func (f File) OfMember() bool { return f.Owner == member }
 
 // Secret reports whether a file outside the log contains password hashes or a cluster key.
 func Secret(name string) bool {
-	return name == Users || name == Door || name == Manifest || strings.HasSuffix(name, UsersSuffix)
+	return name == Users || name == UserEdits || name == Door || name == Manifest ||
+		strings.HasSuffix(name, UsersSuffix)
 }
