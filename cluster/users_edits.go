@@ -326,7 +326,8 @@ func (a *memberActor) warnOfUsers(o *useredits.Outcome, shared bool) {
 // quoted formats up to 20 names for a message.
 func quoted(names []string) string {
 	const limit = 20
-	list := sliceutil.Map(names[:min(len(names), limit)], func(name string) string { return fmt.Sprintf("%.100q", name) })
+	quote := func(name string) string { return fmt.Sprintf("%.100q", name) }
+	list := sliceutil.Map(names[:min(len(names), limit)], quote)
 	if len(names) > limit {
 		list = append(list, fmt.Sprintf("and %d more", len(names)-limit))
 	}

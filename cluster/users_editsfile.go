@@ -113,8 +113,8 @@ func NoteUserChanges(cfg *config.Config, users *acl.Users, disk vfs.Disk) {
 	if err != nil {
 		return
 	}
-	f := useredits.Facts{Users: withChanges(bare, stored.Since(new(topology.Texts))), OwnsDefault: stored.Has(acl.Default)}
-	names := f.Differing(c)
+	present := withChanges(bare, stored.Since(new(topology.Texts)))
+	names := useredits.Facts{Users: present, OwnsDefault: stored.Has(acl.Default)}.Differing(c)
 	had, _ := vfs.ReadFile(disk, datadir.HadUsers, maxUserEditsBytes)
 	for name := range strings.SplitSeq(string(had), "\n") {
 		if users.Get(name) == nil && stored.Has(name) {

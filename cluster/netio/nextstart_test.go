@@ -139,7 +139,7 @@ func (o *operated) surprises() (want []string) {
 			case now == then:
 			case name == "app" || now != "" && then != "":
 				want = append(want, "users-unsaved")
-			case password == "a" && cfg.RequirePass != "a" && then == "":
+			case password != cfg.RequirePass && then == "": // an earlier password from the file
 				want = append(want, "secret-changed|password-ignored|users-unsaved")
 			default:
 				want = append(want, "password-ignored|users-unsaved")

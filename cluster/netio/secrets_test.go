@@ -16,7 +16,7 @@ import (
 	"duva/config"
 )
 
-func TestTheLatestPasswordOfTheFileWorksBesideTheFirst(t *testing.T) {
+func TestLaterPasswordsOfTheFileWorkBesideTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg, err := config.Load([]string{"--requirepass", "first"}, nil, nil)
 		require.NoError(t, err)
@@ -30,7 +30,7 @@ func TestTheLatestPasswordOfTheFileWorksBesideTheFirst(t *testing.T) {
 			<-time.After(secrets.Period) // of the virtual clock
 			synctest.Wait()
 		}
-		for password, works := range map[string]bool{"first": true, "second": false, "third": true} {
+		for password, works := range map[string]bool{"first": true, "second": true, "third": true, "other": false} {
 			assert.Equal(t, works, s.node.Users().Authenticate("default", []byte(password)) != nil, password)
 		}
 	})
