@@ -140,6 +140,8 @@
 //
 //	texts.go, textsfile.go       changes it through the meta group, and keeps it in files
 //	users.go, libraries.go       ACL users, and libraries of functions
+//	users_edits.go               applies edits of the configured users
+//	users_editsfile.go           their record on this node's disk, and what --check reports about them
 //	indexes.go, settings.go      definitions of search indexes; shared settings, and those that differ
 //
 // Other modes:

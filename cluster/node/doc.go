@@ -41,7 +41,7 @@
 //	users             users.go; aclcommands.go; aclfile.go; admit.go has protected mode; guesses.go logs wrong
 //	                  passwords; auditlog.go
 //	settings          settings.go has CONFIG, and the settings that replicated nodes share; nextstart.go finds
-//	                  what a restart would change, and nextstart_users.go the users that it would ignore
+//	                  what a restart would change
 //	memory            memory.go counts it, and memory_ledger.go passes the counts to package ledger;
 //	                  memory_growth.go bounds what one command may add; memory_snapshots.go
 //	                  throttles writes during a dump; garbage.go makes clients wait for Go's collector; audit.go
