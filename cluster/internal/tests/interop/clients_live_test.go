@@ -51,7 +51,7 @@ var realClients = []realClient{
 	{"redis-rb", "redis.rb", nil, []string{"ruby", "redis.rb"}, 1, false},
 	{"hiredis", "hiredis.c.txt", []string{"gcc -x c -O1 -o hiredis hiredis.c.txt -lhiredis"}, []string{"./hiredis"}, 1, false},
 	pyClient("django-redis", "djangoredis.py", "django-redis==7.0.0 redis==8.2.1", 0, false),
-	pyClient("Celery", "celeryjobs.py", "celery==5.7.0 kombu==5.7.0 redis==8.2.1", 0, false),
+	pyClient("Celery", "celeryjobs.py", "celery[redis]==5.7.0 kombu==5.7.0 redis==8.2.1", 0, false),
 	pyClient("RQ", "rqjobs.py", "rq==3.1.0 redis==8.2.1", 0, false),
 	{"Bull", "bulljobs.js", []string{"npm install --silent --no-save bull@4.16.5"}, []string{"node", "bulljobs.js"}, 0, false},
 	{"BullMQ", "bullmqjobs.js", []string{"npm install --silent --no-save bullmq@6.9.14 ioredis@6.2.0"}, []string{"node", "bullmqjobs.js"}, 0, false},

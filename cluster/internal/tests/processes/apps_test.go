@@ -32,7 +32,7 @@ const copyJars = "mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.1
 var (
 	pythonKit = &toolkit{"redis-py", []string{"python3 -m venv venv",
 		"venv/bin/pip install --quiet --no-compile redis==8.2.1 rq==3.1.0 django==6.1.4 channels==4.3.2 channels-redis==4.3.0"}}
-	celeryKit = &toolkit{"Celery", []string{"python3 -m venv celeryenv", "celeryenv/bin/pip install --quiet --no-compile celery==5.7.0 kombu==5.7.0 redis==8.2.1"}}
+	celeryKit = &toolkit{"Celery", []string{"python3 -m venv celeryenv", "celeryenv/bin/pip install --quiet --no-compile celery[redis]==5.7.0 kombu==5.7.0 redis==8.2.1"}}
 	nodeKit   = &toolkit{"BullMQ", []string{
 		"npm install --silent --no-save bullmq@6.9.14 ioredis@6.2.0 socket.io@4.8.4 socket.io-client@4.8.4 @socket.io/redis-adapter@8.3.0"}}
 	javaKit = &toolkit{"scripts of Redisson", []string{copyJars + " -f spring.xml -DoutputDirectory=spring", copyJars + " -f redisson.xml -DoutputDirectory=redisson"}}
