@@ -50,6 +50,8 @@ func TestScenarioSentinelsAnnounceTheNextLeader(t *testing.T) {
 			return host + " " + port
 		}
 		from := assertNames(old)
+		assert.Equal(t, "[]", c.say("SENTINEL REPLICAS mymaster"), "the followers report the role master")
+		assert.Equal(t, "+OK", c.say("CONFIG SET follower-role slave"))
 		subscriber.do("SUBSCRIBE", "+switch-master")
 		old.crash(false)
 		w.pass(5 * time.Second)

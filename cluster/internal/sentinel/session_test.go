@@ -24,6 +24,8 @@ func follower() *view.View {
 	}
 	return view.New(view.State{
 		Topology: topo, Self: topo.Members[1], Shards: []view.Shard{{Leader: raft.NodeID{1}, Led: true}}, Replicated: true, MasterName: "cache",
+		FollowerIsReplica: true,
+
 		Nodes: map[raft.NodeID]view.Node{{1}: {Linked: true, SentinelPort: 26379}, {3}: {Linked: true}},
 	})
 }
