@@ -85,21 +85,30 @@ func TestShardedNodesReadTheirReplicasWithLeaseAll(t *testing.T) {
 	})
 }
 
-func TestShardedNodesFindRedissonAndPartialScans(t *testing.T) {
+func TestShardedNodesSteerRedissonAwayFromShardChannels(t *testing.T) {
+	runThreeMasters(t, func(t *testing.T, w *World) {
+		c := w.talk(w.leaderOf(0))
+		assert.Contains(t, c.say("PUBSUB SHARDNUMSUB 0"), "-ERR Redisson")
+		assert.Equal(t, `["0" :0 "0" :0]`, c.say("PUBSUB SHARDNUMSUB 0 0"))
+		assert.Equal(t, `["news" :0]`, c.say("PUBSUB SHARDNUMSUB news"))
+		assert.Equal(t, `["0" :0]`, c.say("PUBSUB NUMSUB 0"))
+	})
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		assert.Equal(t, `["0" :0]`, w.talk(w.servers[0]).say("PUBSUB SHARDNUMSUB 0"))
+	})
+}
+
+func TestShardedNodesFindPartialScans(t *testing.T) {
 	runThreeMasters(t, func(t *testing.T, w *World) {
 		c := w.talk(w.leaderOf(0))
 		found := func() string {
 			w.pass(2 * time.Second)
 			return c.say("HEALTH FINDINGS")
 		}
-		c.say("PUBSUB SHARDNUMSUB news")
-		c.say("PUBSUB NUMSUB 0")
 		c.do("EVAL", sweepByScan, "1", firstTag, "{"+firstTag+"}*")
 		c.do("EVAL", sweepByScan, "0", "*")
-		assert.NotRegexp(t, "Redisson|script-scan", found())
+		assert.NotContains(t, found(), "script-scan")
 
-		assert.Equal(t, `["0" :0]`, c.say("PUBSUB SHARDNUMSUB 0"))
-		assert.Contains(t, found(), "ShardedSubscriptionMode.OFF")
 		assert.Equal(t, ":0", c.do("EVAL", sweepByScan, "1", firstTag, "*"))
 		assert.Contains(t, found(), "script-scan-partial")
 	})

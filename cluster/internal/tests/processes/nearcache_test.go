@@ -1,0 +1,54 @@
+//go:build processes && clients
+
+package processes
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Each restart moves slots, and with them any shard channels on which Redisson would announce changes to its maps.
+func TestRedissonLocalCachesStayFreshAfterRestarts(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/clients")))
+	install := exec.CommandContext(t.Context(), "sh", "-c", copyJars+" -f redisson.xml -DoutputDirectory=lib")
+	install.Dir = dir
+	out, err := install.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	s := newServers(t, 3)
+	s.form(3)
+	program := exec.CommandContext(t.Context(), "java", append([]string{"-cp", "lib/*", "NearCache.java"},
+		s.addresses...)...)
+	program.Dir, program.Stderr = dir, t.Output()
+	input, err := program.StdinPipe()
+	require.NoError(t, err)
+	output, err := program.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, program.Start())
+	t.Cleanup(func() { _ = program.Wait() }) // the end of the test's context kills the program
+	lines := bufio.NewScanner(output)
+	awaitFresh := func() {
+		lines.Scan()
+		require.Equal(t, "fresh", lines.Text())
+	}
+	awaitFresh()
+	for i := range s.addresses {
+		s.end(i, syscall.SIGTERM)
+		_, err := fmt.Fprintln(input) // Redisson notices the new masters while the node is down
+		require.NoError(t, err)
+		awaitFresh()
+		s.start(i)
+		s.awaitReady(i)
+		s.awaitShares(len(s.addresses))
+	}
+	_, err = fmt.Fprintln(input)
+	require.NoError(t, err)
+	awaitFresh()
+}
