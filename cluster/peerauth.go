@@ -21,7 +21,11 @@ import (
 // the policy stores in the meta group, and reads and writes its files.
 
 // Door implements peer.Doorkeeper.
-func (m *Member) Door() peer.Door { return m.peerAuth.Demands() }
+func (m *Member) Door() peer.Door {
+	door := m.peerAuth.Demands()
+	door.Confined = m.peerAuth.Confined(m.Node.Config().ProtectedMode)
+	return door
+}
 
 // authCluster describes the members of t for package peerauth. It may be called before the links are open.
 func (m *Member) authCluster(t *topology.Topology) peerauth.Cluster {

@@ -21,10 +21,15 @@ const joinLookupTime = time.Second
 func JoinWarnings(cfg *config.Config, member bool) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), joinLookupTime)
 	defer cancel()
-	return joinCheck{cfg: cfg, resolve: func(host string) []netip.Addr {
+	return joinCheck{cfg: cfg, resolve: resolver(ctx)}.warnings(member)
+}
+
+// resolver returns a joinCheck.resolve that finds no addresses after ctx has ended.
+func resolver(ctx context.Context) func(string) []netip.Addr {
+	return func(host string) []netip.Addr {
 		addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // only --check reports lookup errors
 		return addresses
-	}}.warnings(member)
+	}
 }
 
 // joinCheck compares the addresses in join with those on which the server listens.
@@ -64,10 +69,8 @@ func (c joinCheck) warnings(member bool) (all []string) {
 // unreachableFrom returns a target that is not a loopback address if the server listens only on loopback addresses, or
 // else "".
 func (c joinCheck) unreachableFrom(targets []string) string {
-	for _, e := range c.cfg.PeerEndpoints() {
-		if host, _ := splitTarget(e.Address); !c.isLoopback(host) {
-			return ""
-		}
+	if c.listensOutside() {
+		return ""
 	}
 	for _, target := range targets {
 		if host, _ := splitTarget(target); !c.isLoopback(host) {
@@ -75,6 +78,14 @@ func (c joinCheck) unreachableFrom(targets []string) string {
 		}
 	}
 	return ""
+}
+
+// listensOutside reports whether the cluster port is bound to any address but loopback addresses.
+func (c joinCheck) listensOutside() bool {
+	return slices.ContainsFunc(c.cfg.PeerEndpoints(), func(e config.Endpoint) bool {
+		host, _ := splitTarget(e.Address)
+		return !c.isLoopback(host)
+	})
 }
 
 // withClusterPort returns a target that has this node's cluster port in place of a client port, or else "". If the list

@@ -16,6 +16,9 @@ import (
 
 // Packets is the UDP socket for gossip between nodes. It implements liveness.Packets.
 type Packets struct {
+	// Allows reports whether packets from an address are passed on. It may be nil. Set it before Receive.
+	Allows func(from netip.Addr) bool
+
 	conn    *net.UDPConn
 	raw     syscall.RawConn // of conn; nil if this system has no raw calls
 	v6      bool            // conn is a socket for IPv6, which may also carry IPv4
@@ -65,6 +68,7 @@ func (p *Packets) read(receive func(netip.AddrPort, []byte)) {
 	for {
 		n, from, err := p.next(buffer)
 		switch {
+		case err == nil && p.Allows != nil && !p.Allows(from.Addr().Unmap()):
 		case err == nil:
 			receive(netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), append([]byte(nil), buffer[:n]...))
 		case errors.Is(err, net.ErrClosed):

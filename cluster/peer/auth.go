@@ -23,6 +23,7 @@ type Door struct {
 	Keys      []Key // the keys that this node knows; ignored if the cluster has a secret
 	Locked    bool  // the peer must know one of Keys; also ignored if the cluster has a secret
 	Encrypted bool  // the connection must use TLS
+	Confined  bool  // the peer must run on the same host; the links enforce this with Options.Screen
 }
 
 // Doorkeeper is implemented by a Handler that has requirements beyond the cluster secret.
@@ -37,6 +38,14 @@ func DoorOf(h Handler) Door {
 		return keeper.Door()
 	}
 	return Door{}
+}
+
+// screen applies Options.Screen to the other end.
+func (h *Handshake) screen() *Refusal {
+	if h.opt.Screen == nil {
+		return nil
+	}
+	return h.opt.Screen(&h.Peer)
 }
 
 // provesKeys reports whether the handshake includes key proofs. Both ends compute the same result.

@@ -90,6 +90,10 @@ type Options struct {
 	Encrypted bool // the connection uses TLS
 
 	LaterSecrets [][]byte // those that the file of Secret has had since the start, the newest last: see secrets.go
+
+	// Screen may refuse the other end, given the identity that it claims. A dialled node calls it before it reveals its
+	// own identity. It may be nil.
+	Screen func(*Identity) *Refusal
 }
 
 // Handshake is one end of a handshake.
@@ -158,7 +162,7 @@ func (h *Handshake) greeted(body []byte) ([]byte, *Refusal) {
 	if h.opt.Door.Encrypted && !h.opt.Encrypted {
 		return nil, refuse(Unencrypted, "the dialled node accepts only TLS (tls-cluster), and the dialling node does not use it")
 	}
-	if r := cmp.Or(compareSecrets(body[6], h.secured()), h.checkRelease()); r != nil {
+	if r := cmp.Or(compareSecrets(body[6], h.secured()), h.checkRelease(), h.screen()); r != nil {
 		return nil, r
 	}
 	if h.Purpose != Ask {
@@ -179,7 +183,7 @@ func (h *Handshake) welcomed(body []byte) ([]byte, *Refusal) {
 		return nil, refuse(NotANode, "the welcome of the dialled node is malformed")
 	}
 	h.welcome = append(h.welcome, body[sha256.Size:]...)
-	if r := cmp.Or(compareSecrets(h.secured(), body[sha256.Size+1]), h.checkRelease()); r != nil {
+	if r := cmp.Or(compareSecrets(h.secured(), body[sha256.Size+1]), h.checkRelease(), h.screen()); r != nil {
 		return nil, r
 	}
 	h.adoptSecret(func(secret []byte) bool { return hmac.Equal(body[:sha256.Size], h.sign(secret, "dialled")) })

@@ -15,5 +15,7 @@
 //	policy.Learn(stored)                       // when they are committed
 //	demands := policy.Demands()                // in each handshake
 //
+// If nothing authenticates peers, protected mode confines the cluster to one host: see Policy.Confined.
+//
 // Policy.Protect encrypts gossip with the same key. Directory checks a server's files before startup.
 package peerauth
