@@ -50,6 +50,9 @@ type joining struct {
 
 	bans clusterjoin.Bans // of the other nodes that ask this one
 
+	record clusterjoin.JoinRecord
+	audit  joinAudit
+
 	fetched bool // fetchesBackup has begun its work
 
 	refusals int    // attempts to register that have failed
@@ -137,6 +140,9 @@ func (a *memberActor) decide(contacts []clusterjoin.Contact) {
 			d = clusterjoin.Decision{Step: clusterjoin.Wait, Why: obstacle, Pause: time.Second}
 		}
 	}
+	if to := d.Through; d.Step == clusterjoin.Join && to.Unproven && len(to.Avoided) == 0 { // it may yet be quarantined
+		d = clusterjoin.Decision{Step: clusterjoin.Wait, Why: to.Target + " is still starting", Pause: beatPeriod}
+	}
 	switch d.Step {
 	case clusterjoin.Stop:
 		a.m.ports.Stop(errors.New(d.Why))
@@ -209,6 +215,11 @@ func (a *memberActor) enter(to *clusterjoin.Contact) {
 	if err := a.m.begin(founding{}); err != nil {
 		a.m.ports.Stop(err)
 		return
+	}
+	inherited := clusterjoin.Quarantine{Avoided: to.Avoided}
+	if inherited.Active() && !slices.ContainsFunc(a.joinAddresses(), inherited.Avoids) {
+		*a.quarantine() = inherited
+		a.settleQuarantine()
 	}
 	a.join.door = to.Peer
 	a.join.first = a.join.door
@@ -330,6 +341,11 @@ func (a *memberActor) ask(address string, q question, then func(peer.Identity, a
 	case askRun:
 		timeout += moves.SilentAfter + forgetTime
 	}
+	if !a.mayAsk(address) {
+		a.later(0, func(*memberActor) { then(peer.Identity{}, answer{}, fmt.Errorf("%s: %w", address, errAvoided)) })
+		return
+	}
+	q.Unproven = a.unproven()
 	a.m.links.Ask(address, encode(q), timeout, func(from peer.Identity, b []byte, err error) {
 		var ans answer
 		if err == nil {
@@ -337,7 +353,7 @@ func (a *memberActor) ask(address string, q question, then func(peer.Identity, a
 		}
 		a.m.certainly(answered{func(*memberActor) {
 			if err == nil {
-				a.heard(address, from, &ans)
+				a.heard(address, q.Kind, from, &ans)
 			}
 			then(from, ans, err)
 		}})

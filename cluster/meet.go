@@ -31,6 +31,9 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		return
 	}
 	address := config.PeerAddress(target)
+	if a.quarantine().Avoids(address) {
+		a.endQuarantine()
+	}
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
 		other := contactOf(address, from, &ans, err)
 		other.Target = target

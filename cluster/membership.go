@@ -42,6 +42,7 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *clus
 		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
 		Locked: ans.Locked, Encrypted: ans.Encrypted, Vacated: ans.Vacated, Spread: ans.Spread.Choice,
 		Members: listOf(ans.Members), Deployment: ans.Ties, Verdict: ans.Verdict,
+		Unproven: ans.Unproven, Avoided: ans.Avoided,
 	}
 }
 
@@ -54,10 +55,16 @@ func contactsOf(all []response) []clusterjoin.Contact {
 
 // heard processes any answer from another node. If the node is in this cluster, heard learns its address and its
 // spread-keys list. Otherwise it checks whether another cluster is using one of this cluster's addresses.
-func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
+func (a *memberActor) heard(address string, kind questionKind, from peer.Identity, ans *answer) {
 	if from.Repl != a.m.Self().Repl {
 		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
 		return
+	}
+	if a.quarantine().Avoids(address) { // the clone check has looked for this node's original there
+		return
+	}
+	if kind == askWho || ans.Leader != "" {
+		a.hearFellow(&from, ans.Unproven, ans.Avoided)
 	}
 	a.hearSpread(ans.Spread)
 	a.whenJudged(from, 0, func(verdict clusterjoin.Verdict) {

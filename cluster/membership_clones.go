@@ -33,6 +33,7 @@ type cloneCheck struct {
 	*clusterjoin.CloneCheck // nil until beginCloneCheck starts the check
 
 	begins time.Duration // when the check starts even if the log is still being applied
+	passed func()        // continues after the present round of questions
 }
 
 // beginCloneCheck starts the clone check once this node has learned the members from its log, or after replayTime.
@@ -42,13 +43,74 @@ func (a *memberActor) beginCloneCheck() {
 	if q.CloneCheck != nil || replays && a.now() < q.begins {
 		return
 	}
-	var addresses []string
+	self := clusterjoin.Process(a.m.Self())
+	a.join.record = readJoinRecord(a.m.ports.Disk, self.Repl)
+	stored := a.quarantine().Active()
+	quarantine, doubtful := clusterjoin.Restart{
+		Self: self, Members: a.topo.Members, Join: a.joinAddresses(), Record: a.join.record,
+	}.Quarantine()
+	*a.quarantine() = clusterjoin.Quarantine{}
+	pass := func() {
+		a.cloneCheck = nil
+		if stored || a.quarantine().Active() {
+			a.settleQuarantine()
+		}
+		a.m.admission.use(func(g *admission) { g.closed = false })
+		a.publish()
+	}
+	switch {
+	case !quarantine.Active():
+		a.askForClones(q, pass)
+	case doubtful:
+		a.askForClones(q, func() { a.checkAnnounced(q, quarantine, pass) })
+	default:
+		a.checkMoved(q, quarantine, pass)
+	}
+}
+
+// checkMoved runs the clone check of a node that starts in a quarantine. If a member vouches for the node, the other
+// members are asked too.
+func (a *memberActor) checkMoved(q *cloneCheck, quarantine clusterjoin.Quarantine, pass func()) {
+	*a.quarantine() = quarantine
+	a.askForClones(q, func() {
+		if a.quarantine().Active() {
+			pass()
+		} else {
+			a.askForClones(q, pass)
+		}
+	})
+}
+
+// checkAnnounced continues the clone check of a node that has asked its own, unchanged address. If that leads elsewhere
+// while join leads here, the node is probably a copy that announces the address of its original.
+func (a *memberActor) checkAnnounced(q *cloneCheck, quarantine clusterjoin.Quarantine, pass func()) {
+	if q.FoundSelf() {
+		pass()
+		return
+	}
+	*a.quarantine() = quarantine
+	a.askForClones(q, func() {
+		if !q.FoundSelf() {
+			a.endQuarantine()
+		}
+		pass()
+	})
+}
+
+// askForClones begins a round of the clone check, and calls passed if nobody objects.
+func (a *memberActor) askForClones(q *cloneCheck, passed func()) {
 	self := clusterjoin.Process(a.m.Self())
 	var recorded uint64
 	if m := a.topo.Member(self.Node); m != nil {
 		recorded = m.Life
 	}
-	q.CloneCheck, addresses = clusterjoin.NewCloneCheck(self, recorded, listOf(a.addresses()), a.joinAddresses())
+	var addresses []string
+	if quarantine := a.quarantine(); quarantine.Active() {
+		q.CloneCheck, addresses = clusterjoin.NewQuarantinedCheck(self, recorded, *quarantine, a.joinAddresses())
+	} else {
+		q.CloneCheck, addresses = clusterjoin.NewCloneCheck(self, recorded, listOf(a.addresses()), a.joinAddresses())
+	}
+	q.passed = passed
 	a.continueCloneCheck(q, addresses)
 }
 
@@ -57,9 +119,7 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	switch verdict := q.Verdict(); {
 	case a.cloneCheck != q: // the check is over, possibly because of CLUSTER RESET
 	case verdict.Accepts():
-		a.cloneCheck = nil
-		a.m.admission.use(func(g *admission) { g.closed = false })
-		a.publish()
+		q.passed()
 	case verdict.Refusal != "":
 		a.m.Replaced(verdict.Refusal)
 	default:

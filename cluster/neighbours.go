@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -105,6 +106,9 @@ func (a *memberActor) noteLink(id raft.NodeID, up bool) {
 // greet learns the address of a node that has connected to this one or has answered it.
 func (a *memberActor) greet(who *peer.Identity) {
 	fellow := !a.homeless() && who.Repl == a.m.self.Load().Repl && who.Node != a.self()
+	if fellow && a.quarantine().Avoids(who.Peer) {
+		a.endQuarantine()
+	}
 	if fellow && a.neighbours.Greet(&a.topo, who, a.now()) {
 		a.keep()
 	}
@@ -119,10 +123,12 @@ func (a *memberActor) keep() {
 	for _, id := range dropped {
 		a.m.admission.use(func(g *admission) { g.Forget(id) })
 	}
-	a.connect(wanted)
+	a.connect(slices.DeleteFunc(wanted, func(to peer.Address) bool { return a.quarantine().Avoids(to.Peer) }))
 	if w := a.m.watch.Load(); w != nil && a.watched != a.topo.Version {
 		a.watched = a.topo.Version
-		w.SetTopology(new(a.topo))
+		shown := a.topo
+		shown.Members = a.shownMembers(&shown)
+		w.SetTopology(&shown)
 	}
 }
 
@@ -137,7 +143,13 @@ func (a *memberActor) connect(all []peer.Address) {
 // findLost looks for the members without a connection. It asks the connected members for their addresses, and the
 // addresses in join: the setting may have the new addresses of members, or names for them.
 func (a *memberActor) findLost() {
+	if q := a.quarantine(); q.Active() && q.Needless(clusterjoin.Process(a.m.Self()), a.topo.Members) {
+		a.endQuarantine()
+	}
 	missing, linked := a.neighbours.CheckLinks(a.known())
+	if len(missing) == 0 {
+		a.auditJoin()
+	}
 	if len(missing) == 0 || a.life.forgotten || a.life.leaving {
 		return
 	}

@@ -37,7 +37,7 @@ func (a *memberActor) publish() {
 	}
 
 	f := a.healthFacts()
-	a.m.obstacle.Store(new(a.readiness.Obstacle(f)))
+	a.m.obstacle.Store(new(a.obstacle(f)))
 	r := a.route(v, f)
 	if !sameRoutes(r, &a.routes) {
 		a.abandonSilent(r.Peers)
@@ -111,6 +111,7 @@ func sameRoutes(x, y *session.Routes) bool {
 func (a *memberActor) state() view.State {
 	f := a.known()
 	now, topo := f.Now, *f.Shown
+	topo.Members = a.shownMembers(&topo)
 	s := view.State{
 		Topology: &topo, Self: a.member(), Repl: a.shownID(),
 		TTL:    effectiveTTL(a.m.cfg, len(a.topo.Members)).Milliseconds(),

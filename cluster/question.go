@@ -28,6 +28,8 @@ type question struct {
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 	Missed    bool `json:",omitempty"` // Who: its cluster misses a member that has had this address
 
+	Unproven bool `json:",omitempty"` // the asking node may be a copy, so it vouches for nobody
+
 	Group   raft.Group `json:",omitempty"` // Release
 	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
 	Pinned  string     `json:",omitempty"` // Measures: the shards that do not split by themselves
@@ -69,6 +71,9 @@ type answer struct {
 	Removed bool                       // its cluster has removed it
 	Vacated bool                       `json:",omitempty"` // Who: see clusterjoin.Contact
 	Census  *clusterjoin.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+
+	Unproven bool     `json:",omitempty"` // Who, and with Leader: it may be a copy, so it vouches for nobody
+	Avoided  []string `json:",omitempty"` // likewise: the addresses that it avoids: see clusterjoin.Quarantine
 
 	Measures moves.Measures    `json:",omitzero"`
 	Spread   spreadkeys.Record `json:",omitzero"` // Who, Join
@@ -114,6 +119,10 @@ func (a *memberActor) answer(q asked) {
 	out.Verdict = a.m.judge(&q.from)
 	foreign := q.from.Repl != a.m.self.Load().Repl
 	stranger := foreign || !out.Verdict.Accepts()
+	if !stranger && !a.homeless() {
+		a.hearFellow(&q.from, r.Unproven, nil)
+	}
+	out.Unproven, out.Avoided = a.unproven(), a.quarantine().Avoided
 	if foreign || a.homeless() {
 		out.Ties = a.discovery.Deployment.Info(a.facts(), a.joinAddresses())
 	}

@@ -75,6 +75,7 @@ func TestScenarioAKnownCopyDoesNotWaitForTheEndOfItsOriginal(t *testing.T) { // 
 		w.keepsOut(t, w.admittedCopy, time.Second)
 
 		require.NoError(t, c.disk.Remove(datadir.Copied))
+		c.flags = joinOf(w.servers...)
 		c.start()
 		w.pass(time.Second)
 		assert.NotEmpty(t, w.admittedCopy(), "the operator has made the copy the node")
@@ -86,6 +87,7 @@ func TestScenarioARestartedMemberRefusesACopy(t *testing.T) { // cluster:I19
 		c, member := w.copyOf(w.servers[0]), w.servers[1]
 		member.crash(false)
 		w.separate(c, w.servers[0], w.servers[2])
+		c.flags = joinOf(w.servers...)
 		c.start()
 		w.pass(3 * time.Second)
 		member.start()

@@ -121,7 +121,7 @@ func (g *gossiper) Receive(m message) {
 	g.now = max(g.now, g.watch.sys.Elapsed())
 	switch {
 	case m.topology != nil:
-		if g.topology != nil && g.topology.Version >= m.topology.Version { // messages of timers may overtake each other
+		if g.topology != nil && g.topology.Version > m.topology.Version { // messages of timers may overtake each other
 			return
 		}
 		g.topology = m.topology

@@ -14,6 +14,7 @@ type CloneCheck struct {
 	recorded   uint64 // this node's life (incarnation number) according to its own topology
 	unanswered int    // the number of addresses without a final answer
 	refusal    string
+	foundSelf  bool
 }
 
 // NewCloneCheck starts a CloneCheck, and returns the addresses to ask. recorded and members come from the node's own
@@ -33,9 +34,25 @@ func NewCloneCheck(self Process, recorded uint64, members []Address, join []stri
 	return &CloneCheck{self: self, recorded: recorded, unanswered: len(ask)}, ask
 }
 
+// NewQuarantinedCheck starts the CloneCheck of a quarantined node, and returns the addresses to ask. It looks for the
+// node's original, but asks no other address from the log.
+func NewQuarantinedCheck(self Process, recorded uint64, q Quarantine, join []string) (*CloneCheck, []string) {
+	ask := slices.Clone(join)
+	if q.Left != "" && q.Left != self.Peer {
+		ask = append(ask, q.Left)
+	}
+	slices.Sort(ask)
+	ask = slices.Compact(ask)
+	return &CloneCheck{self: self, recorded: recorded, unanswered: len(ask)}, ask
+}
+
+// FoundSelf reports whether this process has answered at one of the addresses.
+func (q *CloneCheck) FoundSelf() bool { return q.foundSelf }
+
 // Answered records the outcome of a request to c.Target, and reports whether to ask again because that member's
 // Admission has not reached a verdict yet.
 func (q *CloneCheck) Answered(c *Contact) (again bool) {
+	q.foundSelf = q.foundSelf || c.Err == nil && c.From.Node == q.self.Node && c.From.Salt == q.self.Salt
 	switch {
 	case c.Err != nil || c.From.Repl != q.self.Repl || ProvesCopy(q.refusal):
 	case q.mayBeSuccessorOf(c.From):

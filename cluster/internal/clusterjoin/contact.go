@@ -26,6 +26,9 @@ type Contact struct {
 
 	Spread spreadkeys.Choice // its spread-keys list
 
+	Unproven bool     // it is in its CloneCheck, or in a Quarantine
+	Avoided  []string // see Quarantine
+
 	Members    []Address
 	Deployment *DeploymentInfo // nil if it runs an older release
 	Verdict    Verdict         // its Admission's verdict on the process that asked

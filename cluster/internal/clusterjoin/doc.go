@@ -8,6 +8,7 @@
 //	Deployment       distinguishes this deployment's clusters from foreign ones
 //	Rivalry          the relationship to a node in join that belongs to another cluster
 //	CloneCheck       lets a restarted node detect that it is running on a copy of a data directory
+//	Quarantine       keeps a node at a new address away from its stored members, unless join leads to one
 //	Admission        makes a member accept only one process for each other node
 //	Bans             keeps a forgotten node out for a minute, whatever the wall clocks say
 //	QuorumLossCheck  finds the in-memory groups that have lost their quorum
@@ -34,7 +35,8 @@
 //  5. A process is declared a clone only if another process of its node has answered since it started, or if the
 //     topology has its node at another address in the same or a later life (incarnation). Silence proves nothing. A
 //     clone marks its data directory, which prevents it from starting again.
-//  6. If all of a node's earlier processes have exited, the next one on its directory is accepted, at any address.
+//  6. If all of a node's earlier processes have exited, the next one on its directory is accepted, at any address,
+//     as soon as it contacts a member.
 //  7. A group is declared lost only if all members' addresses have answered twice, with the same result.
 //  8. A node considers itself removed only if it is missing from its own topology or from another member's, or if the
 //     cluster has granted its request to be removed.
@@ -43,9 +45,10 @@
 //
 // # Limits
 //
-// A clone looks like a node that has moved if its original is down, or is partitioned from both the clone and a member.
-// The clone then takes over, and the original is refused. The old directory of a node that has moved can take over in
-// the same way, if it is started more often than the new one without reaching a member.
+// A clone that no Quarantine holds back, for example because its join leads to a member, looks like a node that has
+// moved if its original is down, or is partitioned from both the clone and a member. The clone then takes over, and the
+// original is refused. The old directory of a node that has moved can take over in the same way, if it is started more
+// often than the new one without reaching a member.
 //
 // A member admits a process on such an old directory if the move is not in the member's log, or if it cannot learn
 // within PauseTimeout that the move was committed. That process may vote until the member has applied the move, and is
