@@ -99,6 +99,11 @@ func (d metaSnapshotsOnly) List(dir string) ([]vfs.Info, error) {
 	return files, err
 }
 
+// OtherPeers returns the peer addresses of the other members.
+func (s *Stored) OtherPeers() []string {
+	return sliceutil.Map(s.Others, func(m topology.Member) string { return m.Peer })
+}
+
 // Quarantines reports whether the node would avoid the stored members if it started with the given addresses, and join
 // led to none of them: see clusterjoin.Quarantine.
 func (s *Stored) Quarantines(cfg *config.Config, client, peer string) bool {

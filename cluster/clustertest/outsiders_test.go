@@ -46,7 +46,7 @@ func TestScenarioLiveNodesKeepTheirPlacesAgainstCopies(t *testing.T) { // cluste
 					hinder(w, w.servers[1], copies[1])
 				}
 				for _, c := range copies {
-					c.flags = []string{"--join", copies[0].client + "," + copies[1].client}
+					c.flags = joinOf(copies[0], copies[1], w.servers[2]) // without a member, a quarantine would apply
 					c.start()
 				}
 				w.keepsOut(t, w.admittedCopy, 5*time.Second)

@@ -22,7 +22,7 @@ func checkMembers(cfg *config.Config, users *acl.Users, disk vfs.Disk) error {
 		return nil
 	}
 	stored := read()
-	err := netio.CheckConfined(cfg, stored.Self, stored.Others)
+	err := netio.CheckConfined(cfg, stored.Self.Peer, stored.OtherPeers())
 	if err == nil {
 		cfg.NoteChange("protected mode also rejects nodes on other hosts, because this cluster has no password, " +
 			"secret or mutual TLS: if it has or will get such nodes, give all nodes a requirepass or the same " +
@@ -34,7 +34,7 @@ func checkMembers(cfg *config.Config, users *acl.Users, disk vfs.Disk) error {
 // noteUselessJoin notes that the node would be taken for a copy after a change of address.
 func noteUselessJoin(cfg *config.Config, stored cluster.Stored) {
 	client, peer := netio.Announced(cfg, cfg.PeerPort())
-	if stored.Quarantines(cfg, client, peer) && !netio.JoinNamesMember(cfg, stored.Others) {
+	if stored.Quarantines(cfg, client, peer) && !netio.JoinNamesMember(cfg, stored.OtherPeers()) {
 		cfg.NoteChange("join names no current member of this node's cluster, so at a new address the node counts as "+
 			"a copy, and does not contact the members: list one in join, such as %s", stored.Others[0].Client)
 	}

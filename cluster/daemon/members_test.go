@@ -1,9 +1,16 @@
 package daemon
 
 import (
+	"fmt"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/netio/porttest"
+	"duva/resp/proctest"
 )
 
 // The nodes in join are addresses for documentation. --check only resolves them.
@@ -29,4 +36,36 @@ func TestProtectedModeRefusesAClusterAcrossHosts(t *testing.T) {
 	status, out = check("127.0.0.1:1")
 	assert.Zero(t, status, out)
 	assert.Contains(t, out, note)
+}
+
+func TestCheckNotesWhatChangesForTheClientsOfARunningMember(t *testing.T) {
+	simtest.Slow(t)
+	for mode, test := range map[string]struct {
+		use  []string
+		note string
+	}{
+		"--cluster":    {[]string{"SSUBSCRIBE", "{prices}:topic"}, "Redisson uses plain channels"},
+		"--replicated": {[]string{"SENTINEL", "MASTERS"}, "Sentinel lists no replicas"},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			d, ports := newDirectory(t), porttest.Free(t, 2)
+			flags := []string{mode, "--port", strconv.Itoa(ports[0]), "--cluster-port", strconv.Itoa(ports[1])}
+			defer startFolder(t, append(flags, "--dir", d.path)...)()
+			address := porttest.Address(ports[0])
+			proctest.AwaitSetUp(t, func() error {
+				if reply, err := proctest.Ask(address, "SET", "k", "v"); err != nil || reply.Err() != "" {
+					return fmt.Errorf("SET replies %v (error: %v)", reply, err)
+				}
+				return nil
+			})
+			_, out := d.checkStrictly(flags...)
+			assert.NotContains(t, out, test.note)
+
+			reply, err := proctest.Connect(t, "tcp", address).Do(test.use...)
+			require.NoError(t, err)
+			require.Empty(t, reply.Err())
+			_, out = d.checkStrictly(flags...)
+			assert.Contains(t, out, test.note)
+		})
+	}
 }

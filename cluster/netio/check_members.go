@@ -8,19 +8,18 @@ import (
 	"strings"
 
 	"duva/cluster/netio/internal/admincli"
-	"duva/cluster/topology"
 	"duva/config"
 )
 
 // CheckConfined returns an error if protected mode would cut off a node that has no password, secret or mutual TLS from
-// the rest of its cluster. self and others are the members in its data directory, if any. A name that does not resolve
+// the rest of its cluster. self and others are the peer addresses in its log, if any. A name that does not resolve
 // proves nothing, so it causes no error.
-func CheckConfined(cfg *config.Config, self topology.Member, others []topology.Member) error {
+func CheckConfined(cfg *config.Config, self string, others []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), joinLookupTime)
 	defer cancel()
 	c := joinCheck{cfg: cfg, resolve: resolver(ctx)}
 	_, announced := Announced(cfg, cfg.PeerPort())
-	remote := c.remoteNode(announced, interfaceAddresses(), self.Peer, peerAddresses(others))
+	remote := c.remoteNode(announced, interfaceAddresses(), self, others)
 	if remote == "" {
 		return nil
 	}
@@ -36,16 +35,16 @@ func ListensOutside(cfg *config.Config) bool {
 	return joinCheck{cfg: cfg, resolve: resolver(ctx)}.listensOutside()
 }
 
-// JoinNamesMember reports whether an address in join resolves to the address of one of the members.
-func JoinNamesMember(cfg *config.Config, members []topology.Member) bool {
+// JoinNamesMember reports whether an address in join resolves to one of the members' peer addresses.
+func JoinNamesMember(cfg *config.Config, members []string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), joinLookupTime)
 	defer cancel()
 	c := joinCheck{cfg: cfg, resolve: resolver(ctx)}
 	own := interfaceAddresses()
 	return slices.ContainsFunc(cfg.Join, func(target string) bool {
 		host, port := splitTarget(config.PeerAddress(target))
-		return slices.ContainsFunc(members, func(m topology.Member) bool {
-			itsHost, itsPort := splitTarget(m.Peer)
+		return slices.ContainsFunc(members, func(member string) bool {
+			itsHost, itsPort := splitTarget(member)
 			return port == itsPort && (c.shareAddress(host, itsHost) || c.isLoopback(host) && c.isAmong(itsHost, own))
 		})
 	})
@@ -61,13 +60,6 @@ func AskRunning(cfg *config.Config, command ...string) string {
 		return ""
 	}
 	return reply.String()
-}
-
-func peerAddresses(members []topology.Member) (addresses []string) {
-	for _, m := range members {
-		addresses = append(addresses, m.Peer)
-	}
-	return addresses
 }
 
 // remoteNode returns the address of a node of this cluster that runs on another host, or "". The node announces the

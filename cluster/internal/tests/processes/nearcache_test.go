@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -14,7 +16,10 @@ import (
 )
 
 // Each restart moves slots, and with them any shard channels on which Redisson would announce changes to its maps.
-func TestRedissonLocalCachesStayFreshAfterRestarts(t *testing.T) {
+func TestLibrariesWithScriptsKeepLocalCachesFreshAfterRestarts(t *testing.T) {
+	if *clientsWanted != "" && !slices.Contains(strings.Split(*clientsWanted, ","), "scripts of Redisson") {
+		t.Skip("-clients leaves out Redisson")
+	}
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/clients")))
 	install := exec.CommandContext(t.Context(), "sh", "-c", copyJars+" -f redisson.xml -DoutputDirectory=lib")
