@@ -102,6 +102,8 @@
 //	leave.go                     hands the leadership over before the process ends
 //	membership.go                translates for package internal/clusterjoin, which decides
 //	membership_clones.go         refuses a server on a copy of a data directory
+//	membership_quarantine.go     keeps a node that may be a copy away from the addresses in its log
+//	stored_members.go            reads the members from a log, for the checks before a startup
 //	membership_vacated.go        keeps an empty node from serving the clients of its old cluster
 //	spread.go                    the list of spread-keys, and its record in the directory
 //	spread_logged.go             finds that list in the log, if the record is lost

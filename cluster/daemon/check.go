@@ -40,7 +40,8 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 	unread, unreadErr := cfg.CheckVariables(cluster.IsOpen(users, disk), persist.Exists(disk) == nil)
 	warnings = append(warnings, unread...)
 	noteExposedFiles(cfg)
-	return users, warnings, errors.Join(usersErr, passwordErr, unreadErr, filesErr, checkRedisCluster(cfg, disk))
+	return users, warnings, errors.Join(usersErr, passwordErr, unreadErr, filesErr, checkRedisCluster(cfg, disk),
+		checkMembers(cfg, users, disk))
 }
 
 // checkRedisCluster refuses to create a single-node cluster in place of a Redis Cluster node that has peers.

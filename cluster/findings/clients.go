@@ -11,13 +11,3 @@ var scanPartial = rule{id: "script-scan-partial", severity: Warning, rest: 10 * 
 				"script's first key. Keys that it meant to delete may still exist.")
 		}
 	}}
-
-var redissonChannels = rule{id: "redisson-shard-channels", severity: Warning,
-	when:   "in the last day, Redisson checked whether a sharded cluster supports sharded pub/sub",
-	advice: "Configure every Redisson instance with setShardedSubscriptionMode(ShardedSubscriptionMode.OFF).",
-	find: func(f *Facts, found func(string, string)) {
-		if f.Cluster != nil && f.Cluster.RedissonProbe {
-			found("", "A client that behaves like Redisson has chosen sharded pub/sub. Redisson 4.8 loses those "+
-				"subscriptions when a node restarts, and its locally cached maps then serve stale values.")
-		}
-	}}

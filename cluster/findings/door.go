@@ -2,20 +2,14 @@ package findings
 
 // Door describes the authentication and encryption on the cluster port.
 type Door struct {
-	Unguarded   bool   // other nodes need no secret, password or certificate
 	Unlocked    string // why other nodes need no password although clients do, or ""
 	Unencrypted string // why other nodes need no TLS although tls-cluster is set, or ""
 }
 
 func findOpenPort(f *Facts, found func(string, string)) {
-	const open = "Anyone who can reach this server's cluster port can join the cluster and read all keys"
-	switch {
-	case f.Cluster == nil:
-	case f.Cluster.Door.Unlocked != "":
-		found("", open+", because the server cannot require the password from other nodes yet: "+
-			f.Cluster.Door.Unlocked+".")
-	case f.Cluster.Door.Unguarded && f.Protected:
-		found("", open+", because protected mode applies only to clients.")
+	if f.Cluster != nil && f.Cluster.Door.Unlocked != "" {
+		found("", "Anyone who can reach this server's cluster port can join the cluster and read all keys, because "+
+			"the server cannot require the password from other nodes yet: "+f.Cluster.Door.Unlocked+".")
 	}
 }
 

@@ -113,7 +113,6 @@ var causes = []struct {
 		_ *Sample) {
 		f.Cluster = &Cluster{Door: Door{Unlocked: "level 3"}}
 	}},
-	{"cluster-port-open", "protected mode", func(_ int, f *Facts, _ *Sample) { f.Protected, f.Cluster = true, &Cluster{Door: Door{Unguarded: true}} }},
 	{"cluster-unencrypted", "yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unencrypted: "level 3"}} }},
 	{"memory-full", "rejecting writes", func(_ int, _ *Facts, s *Sample) { s[Memory] = 1000 }},
 	{"memory-full", "only keys with a TTL", func(_ int, f *Facts, s *Sample) {
@@ -154,9 +153,6 @@ var causes = []struct {
 	{"node-removed", "because a.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Removed: "a"} }},
 	{"script-scan-partial", "SCAN", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{PartialScan: true, Leads: 2}
-	}},
-	{"redisson-shard-channels", "Redisson", func(_ int, f *Facts, _ *Sample) {
-		f.Cluster = &Cluster{RedissonProbe: true}
 	}},
 	{"script-scan-refused", "SCAN", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{RefusedScan: true, Shards: 2}

@@ -23,7 +23,6 @@ type Facts struct {
 	MaxClients  int
 	Certificate int64 // the end of the certificate for TLS, as a Unix time in milliseconds; 0: there is none
 	Open        bool  // anybody who reaches the server may use it
-	Protected   bool  // protected mode refuses the clients of other hosts, although they can reach the server
 	Stores      bool  // the server writes dumps or a log
 	Disk        Disk  // of the log
 	SaveFailed  bool  // the last dump failed
@@ -88,8 +87,6 @@ type Cluster struct {
 	WaitingSplit string // a sentence that says why a split waits; "": none does
 	RefusedScan  bool   // in the last second, a script was refused a command on all keys
 	PartialScan  bool   // ... or has run one that has seen only its own shard
-
-	RedissonProbe bool // in the last day, a client has sent PUBSUB SHARDNUMSUB 0
 
 	HomeBytes int64 // the memory of this node's keys that spread-keys does not name; 0: it is small, or not known
 
@@ -306,10 +303,9 @@ var rules = []rule{
 			}
 		}},
 	{id: "cluster-port-open", severity: Critical, after: 3 * time.Second, find: findOpenPort,
-		when: "clients must authenticate or are rejected by protected mode, but other nodes need no password or " +
-			"secret",
-		advice: "If you have set a password, upgrade and start all nodes, then raise CLUSTER LEVEL. If not, set one " +
-			"on every node. Alternatively, give all nodes the same cluster-secret-file."},
+		when: "clients must authenticate, but other nodes need no password or secret",
+		advice: "Upgrade and start all nodes, then raise CLUSTER LEVEL. Alternatively, give all nodes the same " +
+			"cluster-secret-file."},
 	{id: "cluster-unencrypted", severity: Warning, after: 3 * time.Second, find: findUnencrypted,
 		when: "tls-cluster is set, but the server still talks to other nodes without TLS",
 		advice: "Start all nodes with tls-cluster and certificates from the same CA. After an upgrade, raise the " +
@@ -508,7 +504,7 @@ var rules = []rule{
 	catchUpStalled,
 	copiesWait,
 	splitWaits,
-	shardsPinned, homeTooLarge, scanRefused, scanPartial, redissonChannels,
+	shardsPinned, homeTooLarge, scanRefused, scanPartial,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when: "a replica on this node has lagged by more than 10,000 Raft log entries for a minute",
 		advice: "This node needs a faster CPU or disk. To see which, compare processor_percent and flush_usec in " +

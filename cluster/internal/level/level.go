@@ -250,6 +250,7 @@ const (
 
 // Level 13, of release 2.0.0.
 //
+//   - node.plainRedissonLevel: a sharded cluster fails Redisson's probe for shard channels
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it

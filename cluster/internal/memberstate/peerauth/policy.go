@@ -154,7 +154,6 @@ func (c Cluster) unready() (absent, plain []string) {
 // Findings describes the requirements that this node should enforce but doesn't.
 func (p *Policy) Findings(c Cluster) (f findings.Door) {
 	d := p.Demands()
-	f.Unguarded = !p.Secret && !d.Locked && !d.Encrypted
 	unlocked, unencrypted := p.WantsKey() && !d.Locked, p.TLS && !d.Encrypted
 	if !unlocked && !unencrypted {
 		return f
