@@ -1,12 +1,10 @@
 package node
 
+import "duva/cluster/internal/level"
+
 // When Redisson connects, it sends PUBSUB SHARDNUMSUB 0. If that succeeds, its locally cached maps use shard channels.
 // Redisson 4.8 does not renew those subscriptions when their slots move, which they do whenever a node restarts, and
 // the maps then serve stale values forever. After an error, it uses plain channels, which don't move.
-
-// plainRedissonLevel is the first feature level at which the probe fails. Redisson instances that use different kinds
-// of channel don't hear each other, so all nodes must change their answer at once.
-const plainRedissonLevel = 13
 
 const errRedissonProbe = "ERR Redisson detects shard channels with this exact command, and loses them when slots " +
 	"move. To count the subscribers of the channel 0, send PUBSUB SHARDNUMSUB 0 0"
@@ -20,5 +18,5 @@ func (n *Node) failsRedissonProbe(args [][]byte) bool {
 	if routes == nil || routes.Level == 0 { // the node does not know its cluster yet
 		return true
 	}
-	return routes.Level >= plainRedissonLevel && !n.shared.Spreads(routes)
+	return routes.Level >= level.PlainRedisson && !n.shared.Spreads(routes)
 }

@@ -250,7 +250,6 @@ const (
 
 // Level 13, of release 2.0.0.
 //
-//   - node.plainRedissonLevel: a sharded cluster fails Redisson's probe for shard channels
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it
@@ -265,4 +264,12 @@ const (
 	Pairs = 13
 
 	Policies = 13 // the meta group stores each member's maxmemory-policy
+
+	// PlainRedisson makes a sharded cluster fail Redisson's probe for shard channels. Redisson instances that use
+	// different kinds of channel don't hear each other, so all nodes must change their answer at once.
+	PlainRedisson = 13
+
+	// Logouts from the console don't affect entries, so any two nodes that support this level exchange them, whatever
+	// the cluster's level.
+	Logouts = 13
 )
