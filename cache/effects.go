@@ -3,6 +3,7 @@ package cache
 import (
 	"bytes"
 
+	"duva/cache/internal/json"
 	"duva/cache/internal/replicacmd"
 	"duva/persist/rdb"
 )
@@ -59,6 +60,9 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 	case replicacmd.Itself:
 		if c.Cmd.Flags&Module != 0 {
 			e.Sink.UseModules()
+		}
+		if c.Cmd.Group == "json" && json.DiffersInRedis(c.Cmd.Name, c.Args) {
+			return false
 		}
 		e.Command(c.Args)
 	case replicacmd.Deadline:

@@ -115,6 +115,15 @@ var jsonCommands = []Command{
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the types of the values at a path"},
 }
 
+// JSONTarget is a place in a document that a write changes.
+type JSONTarget = json.Target
+
+// JSONTargets returns the places that a path stands for in a document, which is a reply of JSON.GET.
+func JSONTargets(doc, path []byte) ([]JSONTarget, error) { return json.Targets(doc, path) }
+
+// JSONDiffersInRedis reports whether a JSON write may have another effect in Redis. name must be lowercase.
+func JSONDiffersInRedis(name string, args [][]byte) bool { return json.DiffersInRedis(name, args) }
+
 func runJSONDebugHelp(_ *Space, c *Call) {
 	AppendHelp(c.Reply, "JSON.DEBUG",
 		"MEMORY <key> [<path>]",

@@ -197,20 +197,23 @@ func modelCommand(r *rand.Rand, matches []*tree) (name string, args []string, re
 			}
 		}
 	}
-	// each replies for all matches, and then changes each of them once.
+	// each replies and changes a copy once for each match, so that no reply shows the change of a nested match.
 	each := func(fits func(*tree) bool, answer, change func(*tree)) {
+		copies := map[*tree]*tree{}
+		for _, n := range unique {
+			copies[n] = &tree{token: n.token, children: slices.Clone(n.children)}
+		}
 		reply.Array(len(matches))
 		for _, n := range matches {
-			if fits(n) {
-				answer(n)
+			if fits(copies[n]) {
+				answer(copies[n])
+				change(copies[n])
 			} else {
 				reply.Null()
 			}
 		}
 		for _, n := range unique {
-			if fits(n) {
-				change(n)
-			}
+			n.become(copies[n])
 		}
 	}
 	isArray := func(n *tree) bool { return n.is('[') }
@@ -250,13 +253,9 @@ func modelCommand(r *rand.Rand, matches []*tree) (name string, args []string, re
 			func(n *tree) { reply.Bool(n.token == false) }, func(n *tree) { n.token = n.token == false })
 	case "NUMINCRBY":
 		args = []string{"3"}
-		for _, n := range unique {
+		texts(func(n *tree) string {
 			if number, ok := n.token.(float64); ok {
 				n.token = number + 3
-			}
-		}
-		texts(func(n *tree) string {
-			if _, ok := n.token.(float64); ok {
 				return n.String()
 			}
 			return "null"
@@ -281,7 +280,10 @@ func modelCommand(r *rand.Rand, matches []*tree) (name string, args []string, re
 		args = []string{strconv.Itoa(index)}
 		popped := func(n *tree) *tree { return n.children[min(index, len(n.children)-1)] }
 		each(func(n *tree) bool { return isArray(n) && len(n.children) > 0 },
-			func(n *tree) { reply.BulkString(popped(n).String()) }, func(n *tree) { popped(n).remove() })
+			func(n *tree) { reply.BulkString(popped(n).String()) }, func(n *tree) {
+				gone := popped(n)
+				n.children = slices.DeleteFunc(n.children, func(c *tree) bool { return c == gone })
+			})
 	case "ARRTRIM":
 		args = []string{strconv.Itoa(index), "2"}
 		kept := func(n *tree) []*tree { return n.children[min(index, len(n.children)):min(3, len(n.children))] }

@@ -230,6 +230,9 @@ func (m *moduleCall) end() {
 	}
 }
 
+// Below implements module.Keyspace.
+func (m *moduleCall) Below(level int) bool { return m.c.Below(level) }
+
 // Find implements module.Keyspace.
 func (m *moduleCall) Find(key int, t *module.Type) (module.Value, bool) {
 	c := m.c

@@ -54,8 +54,15 @@ func (c *call) insert(event string, values [][]byte, position func(length int) i
 		case index == length:
 			index = jsondoc.AtEnd
 		}
-		c.w.Insert(c.doc, m, index, piece)
-		c.Reply.Int(int64(length + len(values)))
+		r := c.nextUpdate(m)
+		if r.isLast() {
+			all, err := c.repeated(r, piece, c.input)
+			if err != nil {
+				return err
+			}
+			c.w.Insert(c.doc, m, index, all)
+		}
+		c.Reply.Int(int64(length) + int64(r.done)*int64(len(values)))
 		return nil
 	})
 }
@@ -86,7 +93,23 @@ var ArrPop = command(func(c *call) error {
 			c.Reply.Null()
 			return nil
 		}
-		element := c.w.Child(c.doc, m, clampIndex(index, c.w.Len(v)))
+		r := c.nextUpdate(m)
+		left := c.w.Len(v) - (r.to - r.from)
+		if left == 0 {
+			c.Reply.Null()
+			return nil
+		}
+		at := clampIndex(index, left)
+		switch { // repeated pops remove adjacent elements
+		case r.done == 1:
+			r.from, r.to = at, at+1
+		case at < r.from:
+			r.from = at
+		default:
+			at = r.to
+			r.to++
+		}
+		element := c.w.Child(c.doc, m, at)
 		c.w.Remove(element)
 		c.bulk(element.In(c.doc))
 		return nil
@@ -100,13 +123,19 @@ var ArrTrim = command(func(c *call) error {
 		return err
 	}
 	return c.update(c.Args[2], jsondoc.Array, "json.arrtrim", func(m jsondoc.Match, v jsondoc.Value) error {
-		length := c.w.Len(v)
+		r, whole := c.nextUpdate(m), c.w.Len(v)
+		if r.done == 1 {
+			r.to = whole
+		}
+		length := r.to - r.from
 		from, to := clampIndex(start, length), clampIndex(stop, length)+1
 		if start >= length || from >= to || length == 0 {
 			from, to = length, length
 		}
-		c.removeElements(m, 0, from)
-		c.removeElements(m, to, length)
+		if r.from, r.to = r.from+from, r.from+to; r.isLast() {
+			c.removeElements(m, 0, r.from)
+			c.removeElements(m, r.to, whole)
+		}
 		c.Reply.Int(int64(to - from))
 		return nil
 	})

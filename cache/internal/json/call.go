@@ -23,9 +23,12 @@ type call struct {
 	staged []staged
 	batch  []byte // the new documents that staged refers to
 
+	repeats map[jsondoc.Match]*repeat // nil unless the path may match a value several times
+	once    repeat                    // stands in for the entries of a nil repeats
+
 	slices  int // number of time slices used so far
 	replied int // total size of the strings that c.bulk has added to the reply
-	grown   int // bytes that JSON.MSET adds to documents beyond the size of its arguments
+	grown   int // bytes that JSON.MSET or repeated updates add beyond the size of the arguments
 	// deferred means that the command must return early. It will be rerun as a job, which can pause between time
 	// slices.
 	deferred bool
@@ -66,6 +69,7 @@ func begin(m *module.Call) *call {
 	c := m.Workspace(Type).(*call)
 	c.Call, c.slices, c.replied, c.grown, c.deferred = m, 0, 0, 0, false
 	c.w.Begin(0)
+	c.w.StrictIndexes = m.Below(redisPathsLevel)
 	for _, arg := range m.Args {
 		c.w.Allow(len(arg))
 	}
@@ -73,7 +77,10 @@ func begin(m *module.Call) *call {
 }
 
 // end drops the references to client and keyspace memory.
-func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
+func (c *call) end() {
+	c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil
+	c.repeats, c.once = nil, repeat{}
+}
 
 const (
 	effortPerWork = 8         // jsondoc effort per unit of work in module.Keyspace.Pause

@@ -56,6 +56,9 @@ func (c *call) visitForLast(matches []jsondoc.Match, kind jsondoc.Kind, visit vi
 // update runs a command that modifies the values of one kind at path. visit records the changes in the workspace.
 func (c *call) update(path []byte, kind jsondoc.Kind, event string, visit visitor) error {
 	matches, err := c.locate(path)
+	if err == nil {
+		err = c.countRepeats(matches)
+	}
 	switch {
 	case err != nil:
 	case c.doc == nil:
@@ -80,10 +83,13 @@ var Toggle = command(func(c *call) error {
 	yes, no := c.w.Piece([]byte("true")), c.w.Piece([]byte("false"))
 	return c.update(path, jsondoc.Boolean, "json.toggle", func(m jsondoc.Match, v jsondoc.Value) error {
 		piece, text, number := yes, "true", int64(1)
-		if v.IsTrue() {
+		r := c.nextUpdate(m)
+		if v.IsTrue() == (r.done%2 == 1) {
 			piece, text, number = no, "false", 0
 		}
-		c.w.Replace(m, piece)
+		if r.isLast() {
+			c.w.Replace(m, piece)
+		}
 		if c.path.IsLegacy() {
 			c.Reply.BulkString(text)
 		} else {
@@ -109,10 +115,18 @@ var StrAppend = command(func(c *call) error {
 	if tail.Kind() != jsondoc.String {
 		return errValueType("a string in double quotes", tail)
 	}
-	piece, added := c.w.Piece(tail[1:len(tail)-1]), len(c.w.Text(tail))
+	content := tail[1 : len(tail)-1]
+	piece, added := c.w.Piece(content), len(c.w.Text(tail))
 	return c.update(path, jsondoc.String, "json.strappend", func(m jsondoc.Match, v jsondoc.Value) error {
-		c.w.Extend(m, piece)
-		c.Reply.Int(int64(len(c.w.Text(v)) + added))
+		r := c.nextUpdate(m)
+		if r.isLast() {
+			all, err := c.repeated(r, piece, content)
+			if err != nil {
+				return err
+			}
+			c.w.Extend(m, all)
+		}
+		c.Reply.Int(int64(len(c.w.Text(v))) + int64(r.done)*int64(added))
 		return nil
 	})
 })
@@ -147,6 +161,9 @@ func (c *call) calculate(event string, operate func(dst []byte, a, b jsondoc.Val
 	if c.doc == nil {
 		return errNoKey
 	}
+	if err := c.countRepeats(matches); err != nil {
+		return err
+	}
 	var last jsondoc.Value
 	c.output = append(c.output[:0], '[')
 	for i, m := range matches {
@@ -158,11 +175,17 @@ func (c *call) calculate(event string, operate func(dst []byte, a, b jsondoc.Val
 			c.output = append(c.output, "null"...)
 			continue
 		}
+		r := c.nextUpdate(m)
+		if r.done > 1 {
+			v = r.number
+		}
 		if c.output, err = operate(c.output, v, operand); err != nil {
 			return err
 		}
 		last = c.output[from:]
-		c.w.Replace(m, c.w.Piece(last))
+		if r.number = last; r.isLast() {
+			c.w.Replace(m, c.w.Piece(last))
+		}
 		c.w.Spend(4 * (len(v) + len(operand) + len(last)))
 		if err := c.w.Err(); err != nil {
 			return err

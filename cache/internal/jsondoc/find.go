@@ -136,7 +136,9 @@ func (f *finder) member(object Match, name Value) (Match, bool) {
 
 func (f *finder) element(array Match, index int) (Match, bool) {
 	if index < 0 {
-		index += f.Len(f.doc[array.start:])
+		if index += f.Len(f.doc[array.start:]); !f.StrictIndexes {
+			index = max(index, 0)
+		}
 	}
 	for at := int(array.start); index >= 0 && f.doc[at] != ']' && f.doc[at+1] != ']'; index-- {
 		if index == 0 {

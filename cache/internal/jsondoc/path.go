@@ -100,6 +100,19 @@ func (p *Path) IsStatic() bool {
 	return true
 }
 
+// MayRepeat reports whether the path can match a value more than once, which takes a list of selectors or two descents.
+func (p *Path) MayRepeat() bool {
+	descends := false
+	for r := p.first; r != 0; r = p.node(r).next {
+		step := p.node(r)
+		if p.node(step.arg).next != 0 || descends && step.op == opDescend {
+			return true
+		}
+		descends = descends || step.op == opDescend
+	}
+	return false
+}
+
 // LastName returns the name that the last step of a static path selects, or nil if it selects an index.
 func (p *Path) LastName() Value {
 	if s := p.node(p.node(p.last()).arg); s.op == opName {

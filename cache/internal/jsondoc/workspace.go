@@ -13,6 +13,9 @@ type Workspace struct {
 	// returns false, the operation fails as if it had hit a limit. It may be nil.
 	Takes func(bytes int) bool
 
+	// StrictIndexes makes a negative index before the start of an array match nothing, instead of the first element.
+	StrictIndexes bool
+
 	taken struct{ matches, output int } // peak buffer sizes requested since Begin
 
 	spent          int64 // effort since Begin

@@ -41,6 +41,9 @@ type Keyspace interface {
 	// changed a key.
 	Pause(work int)
 
+	// Below reports whether the call comes from a log entry below the given feature level.
+	Below(level int) bool
+
 	// TakesLong reports whether a call that is about to do slow work should run in slices instead. If so, the command
 	// must return immediately, without making a change or replying, and it will be run again.
 	TakesLong() bool
