@@ -131,7 +131,7 @@ func TestScenarioAFlushThatMissesAShardIsUnknown(t *testing.T) {
 }
 
 func TestScenarioABackupCoversMovedShardsAndAvoidsDeposedLeaders(t *testing.T) {
-	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3, Reads: "local"}, func(t *testing.T, w *World) {
 		founder := w.leaderOf(0)
 		w.spreadShards()
 		for shard := range 3 {
