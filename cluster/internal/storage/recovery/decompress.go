@@ -12,6 +12,11 @@ import (
 // decompress copies an RDB file, converting any values that the save-compressed setting left compressed to the standard
 // format. Everything else is copied byte for byte. A checksum would become invalid, so the file must not have one.
 func decompress(w io.Writer, file io.Reader, useLZF bool) error {
+	return reencode(w, file, rdb.Encoder{Compress: useLZF}, func(*rdb.Event) bool { return false })
+}
+
+// reencode is like decompress, but also encodes the selected strings and hashes again.
+func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.Event) bool) error {
 	var (
 		original bytes.Buffer // read from the file, but not yet copied or replaced
 		consumed int64
@@ -25,7 +30,6 @@ func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 	}
 	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decode: decode}
 	in := rdb.NewReader(io.TeeReader(file, &original), options)
-	enc := rdb.Encoder{Compress: useLZF}
 	consume := func() []byte { // returns the bytes parsed since the last call
 		length := in.Offset() - consumed
 		consumed += length
@@ -39,7 +43,7 @@ func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 		case err == io.EOF:
 			return out.Flush()
 		case err != nil:
-		case decoded:
+		case decoded || selected(&e):
 			item, err = appendItem(item[:0], &enc, in, &e)
 			consume()
 			_, _ = out.Write(item)
@@ -64,7 +68,8 @@ func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]b
 	}
 	var elements []rdb.Element // the encoder needs their number first
 	err := visitElements(in, func(element rdb.Element) {
-		elements = append(elements, rdb.Element{Text: bytes.Clone(element.Text), Value: bytes.Clone(element.Value)})
+		elements = append(elements, rdb.Element{Text: bytes.Clone(element.Text), Value: bytes.Clone(element.Value),
+			Deadline: element.Deadline})
 	})
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -10,19 +11,21 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"duva/cluster/internal/storage/backup"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
 )
 
-const temporarySuffix = ".tmp"
+const temporarySuffix, rewrittenSuffix = ".tmp", ".2.tmp"
 
 // output is the RDB file being written. It has a temporary name until commit. Only its owner can read it and its
 // manifest.
 type output struct {
 	path    string // absolute
 	name    string
+	suffix  string // of the temporary name
 	disk    vfs.Disk
 	file    vfs.File // nil after commit
 	writer  *rdb.Writer
@@ -51,13 +54,43 @@ func createOutput(path string, dirs []string) (*output, error) {
 		return nil, fmt.Errorf("--recover: %s already exists: delete it, or choose another name",
 			filepath.Join(parent, name))
 	}
-	_ = o.disk.RemoveAbandoned(o.name + temporarySuffix) // if it remains, OpenNew fails
-	o.file, err = o.disk.OpenNew(o.name+temporarySuffix, o.name)
-	if err != nil {
-		return nil, fmt.Errorf("--recover: %w", err)
+	if err := o.open(temporarySuffix); err != nil {
+		return nil, err
 	}
-	o.writer = rdb.NewWriter(io.NewOffsetWriter(o.file, 0), false)
 	return o, nil
+}
+
+// open creates the temporary file.
+func (o *output) open(suffix string) error {
+	_ = o.disk.RemoveAbandoned(o.name + suffix) // if it remains, OpenNew fails
+	file, err := o.disk.OpenNew(o.name+suffix, o.name)
+	if err != nil {
+		return fmt.Errorf("--recover: %w", err)
+	}
+	o.suffix, o.file, o.writer = suffix, file, rdb.NewWriter(io.NewOffsetWriter(file, 0), false)
+	return nil
+}
+
+// rewrite replaces everything written so far with a file of the given version, which convert derives from it.
+func (o *output) rewrite(version int, p *progress, convert func(io.Writer, io.Reader) error) error {
+	const signature = len("REDIS0000")
+	old := *o
+	if err := old.writer.Finish(); err != nil {
+		return err
+	}
+	if err := o.open(rewrittenSuffix); err != nil {
+		return err
+	}
+	defer old.close()
+	head := slices.Clone(old.header[:signature])
+	rdb.SetVersion(head, old.version)
+	rest := io.NewSectionReader(old.file, int64(signature), old.writer.Bytes()-int64(signature))
+	if err := o.begin(head); err != nil {
+		return err
+	}
+	err := o.include(func(w io.Writer) error { return convert(w, io.MultiReader(bytes.NewReader(head), rest)) }, p)
+	o.version = version
+	return err
 }
 
 // contains reports whether the path inner is dir or lies below it. That path must be absolute and free of symlinks.
@@ -112,9 +145,9 @@ func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 		err = vfs.WriteFile(o.disk, backup.ManifestOf(o.name), text)
 	}
 	if err == nil {
-		handOver(o.path+temporarySuffix, dir)
+		handOver(o.path+o.suffix, dir)
 		handOver(backup.ManifestOf(o.path), dir)
-		err = o.disk.Rename(o.name+temporarySuffix, o.name)
+		err = o.disk.Rename(o.name+o.suffix, o.name)
 	}
 	if err != nil {
 		return err
@@ -148,6 +181,6 @@ func (o *output) seal() (m backup.Manifest, err error) {
 func (o *output) close() {
 	if o.file != nil {
 		o.file.Close()
-		_ = o.disk.Remove(o.name + temporarySuffix) // if this fails, the next run removes it
+		_ = o.disk.Remove(o.name + o.suffix) // if this fails, the next run removes it
 	}
 }

@@ -82,6 +82,9 @@ func Run(job Job) (complete bool, err error) {
 	} else {
 		err = r.replayLogs(out)
 	}
+	if err == nil {
+		err = r.applyDumpFormat(out)
+	}
 	if err != nil {
 		return false, err
 	}
