@@ -60,7 +60,8 @@ backup:
   # Retention: the number of recent backups to keep, and the number of days to keep one daily backup for.
   keep: 24
   keepDays: 7
-  # A new installation starts from the latest backup in this location.
+  # A new installation starts from the latest backup in this location, and fails if there is none. In a first
+  # installation, set it after the first backup.
   restoreFrom: ""
   # A PersistentVolumeClaim that all pods mount at /backup. For a cluster, it must be ReadWriteMany.
   existingClaim: ""

@@ -195,26 +195,6 @@ func (d directory) check(args ...string) string {
 	return out.String()
 }
 
-func TestADumpOfRedisBesideALogIsReportedAndKept(t *testing.T) {
-	d := newDirectory(t)
-	d.write("dump.rdb", redisDump(t, 0, "first"))
-	p := startProgram(t, "--dir", d.path, "--appendonly", "yes")
-	p.ask("SHUTDOWN NOSAVE")
-	<-p.ended
-	_, log := d.serve("PING")
-	assert.NotContains(t, log, "Redis has written", "the log has the keys of this dump")
-	assert.NoFileExists(t, filepath.Join(d.path, "dump.rdb.redis"))
-
-	for _, kept := range []string{"dump.rdb.redis", "dump.rdb.redis.2"} {
-		d.write("dump.rdb", redisDump(t, 0, kept))
-		assert.Contains(t, d.check(), "Redis has written dump.rdb")
-		_, log = d.serve("PING")
-		assert.Contains(t, log, "Redis has written dump.rdb")
-		assert.Equal(t, redisDump(t, 0, kept), d.read(kept))
-	}
-	assert.Equal(t, redisDump(t, 0, "dump.rdb.redis"), d.read("dump.rdb.redis"))
-}
-
 func TestADumpThatRedisWritesWhileTheServerRunsIsKept(t *testing.T) {
 	d := newDirectory(t)
 	p := startProgram(t, "--dir", d.path)
@@ -226,21 +206,6 @@ func TestADumpThatRedisWritesWhileTheServerRunsIsKept(t *testing.T) {
 }
 
 const incrementOld = "*2\r\n$4\r\nINCR\r\n$3\r\nold\r\n"
-
-func TestWritesOfRedisAfterTheTakeoverAreReportedAtEachStart(t *testing.T) {
-	simtest.Slow(t)
-	for _, appendOnly := range []string{"yes", "no"} {
-		d := newDirectory(t)
-		d.write("appendonly.aof", incrementOld)
-		d.serve("PING", "--appendonly", appendOnly)
-		assert.NotContains(t, d.check(), "appendonly.aof")
-		d.write("appendonly.aof", incrementOld+incrementOld)
-		for range 2 {
-			_, log := d.serve("PING")
-			assert.Contains(t, log, "Redis has written appendonly.aof since")
-		}
-	}
-}
 
 func TestAppendOnlyKeysDoNotReturnAfterARestore(t *testing.T) {
 	simtest.Slow(t)

@@ -25,7 +25,7 @@ const (
 )
 
 // Check reads a dump to its end before any key changes. It returns an error if the dump is damaged or has keys that the target
-// cannot have. It calls visit for each key. The names of modules, whose data the target does not support, are in left.
+// cannot have. It calls visit for each key. With a live source, left has the modules that stored data of their own.
 func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) error) (keys int64, left []string, err error) {
 	return CheckLosses(in, size, to, visit, func(l *rdb.Loss) error { return l.Refusal(to.SkipUnknown) })
 }
@@ -56,7 +56,11 @@ func CheckLosses(in io.Reader, size int64, to Target, visit func(db int, key []b
 				return keys, left, err
 			}
 		case rdb.KindModule:
-			if len(left) < maxNames {
+			if !to.Live {
+				if _, err := redisIndexes(&e, lose); err != nil {
+					return keys, left, err
+				}
+			} else if len(left) < maxNames {
 				left = append(left, "module "+string(e.Key))
 			}
 		case rdb.KindEnd:
@@ -91,8 +95,8 @@ type Dump struct {
 	expires  bool       // its deadline has yet to be set
 	held     bool       // next has been read, and belongs to the next command
 	next     rdb.Element
-	modules  []string // whose data it has skipped, up to maxNames
-	create   [][]byte // the FT.CREATE that comes next, after the FT.DROPINDEX for the same name
+	live     bool       // the indexes of Redis come from the source, and not from the dump
+	queued   [][][]byte // the commands for indexes that come next
 
 	text []byte   // the arguments of the present command, one after the other
 	ends []int    // their ends in text
@@ -123,7 +127,7 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 
 // For makes the Dump skip the keys that the origins of a target own or that it leaves out, and returns it.
 func (d *Dump) For(to Target) *Dump {
-	d.origins, d.Losses = to.Origins, &Losses{Skip: to.SkipUnknown}
+	d.origins, d.Losses, d.live = to.Origins, &Losses{Skip: to.SkipUnknown}, to.Live
 	return d
 }
 
@@ -137,8 +141,8 @@ func (d *Dump) SpareExisting() { d.spares = true }
 func (d *Dump) Next() (db int, args [][]byte, err error) {
 	for {
 		switch {
-		case d.create != nil:
-			args, d.create = d.create, nil
+		case len(d.queued) > 0:
+			args, d.queued = d.queued[0], d.queued[1:]
 		case d.elements:
 			args, err = d.chunk()
 		case d.expires:
@@ -176,13 +180,13 @@ func (d *Dump) take() (args [][]byte, err error) {
 		}
 		return append(d.args, e.Value), nil
 	case e.Kind == rdb.KindAux && string(e.Key) == indexset.Aux:
-		if args, err = indexset.Command(e.Value); err == nil && d.replace {
-			d.create, args = args, [][]byte{[]byte("FT.DROPINDEX"), args[1]}
+		return nil, d.queueIndex(e.Value)
+	case e.Kind == rdb.KindModule && !d.live:
+		indexes, err := redisIndexes(e, d.Losses.Add)
+		for i := 0; err == nil && i < len(indexes); i++ {
+			err = d.queueIndex([]byte(indexes[i].Text))
 		}
-		return args, err
-	case e.Kind == rdb.KindModule && len(d.modules) < maxNames:
-		d.modules = append(d.modules, string(e.Key))
-		return nil, nil
+		return nil, err
 	case e.Kind != rdb.KindItem, d.origins.Owns(e.DB, e.Key):
 		return nil, nil
 	case isBinaryJSON(e.Module):
@@ -209,6 +213,30 @@ func (d *Dump) take() (args [][]byte, err error) {
 		args = append(args, []byte("PXAT"), strconv.AppendInt(nil, e.Deadline, 10))
 	}
 	return args, nil
+}
+
+// queueIndex queues the commands for the stored definition of an index.
+func (d *Dump) queueIndex(text []byte) error {
+	create, err := indexset.Command(text)
+	if err != nil {
+		return err
+	}
+	if d.replace {
+		d.queued = append(d.queued, command("FT.DROPINDEX", create[1]))
+	}
+	d.queued = append(d.queued, create)
+	return nil
+}
+
+// redisIndexes returns the indexes in a module's data. lose decides on the rest of that data.
+func redisIndexes(e *rdb.Event, lose func(*rdb.Loss) error) ([]*indexset.Definition, error) {
+	indexes, losses := indexset.FromRedis(e)
+	for _, loss := range losses {
+		if err := lose(loss); err != nil {
+			return nil, err
+		}
+	}
+	return indexes, nil
 }
 
 // whole returns one command that creates a container. A stream needs that, because only RESTORE can create all of its

@@ -29,11 +29,11 @@ func (l *Losses) Add(loss *rdb.Loss) error {
 		return err
 	}
 	key := Key{loss.DB, loss.Key}
-	if l.keys[key] {
+	if l.keys[key] && !loss.Keyless {
 		return nil
 	}
 	l.Report(loss)
-	if loss.Partial {
+	if loss.Partial || loss.Keyless {
 		return nil
 	}
 	l.skipped++

@@ -223,7 +223,7 @@ func TestABackupHasDocumentsFiltersAndIndexes(t *testing.T) {
 		assert.Equal(t, ":0\r\n", to.ask("DBSIZE"), want)
 	}
 	refused(moduleDump(t, false, map[string]*rdb.Module{"d": binaryDocument, "e": document(3, "1")}), `key "d": the JSON document has a binary form`)
-	refused(moduleDump(t, true, nil), "but not the indexes of Redis")
+	refused(moduleDump(t, true, nil), "search indexes in an unknown encoding (version 25)")
 	refused(file, "The restored keys were deleted again")
 	assert.Equal(t, array(), to.ask("FT._LIST"))
 	to.ask("CONFIG", "SET", "maxmemory", "0")

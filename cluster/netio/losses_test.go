@@ -21,9 +21,13 @@ func TestRestoresSkipUnknownTypesOnlyOnRequest(t *testing.T) {
 	_, text := w.put("/api/restore", dump)
 	assert.Contains(t, text, "skip-unknown-types yes")
 	assert.Equal(t, ":0\r\n", n.ask("DBSIZE"))
+	_, text = w.put("/api/restore", "REDIS0009\x02\x01s\x01\x01f"+ttl+"\xff\x00\x00\x00\x00\x00\x00\x00\x00")
+	assert.Contains(t, text, "cannot keep the TTLs that KeyDB")
+	assert.Equal(t, ":0\r\n", n.ask("DBSIZE"))
 	n.ask("CONFIG", "SET", "skip-unknown-types", "yes")
 	status, text := w.put("/api/restore", dump)
 	require.Equal(t, http.StatusOK, status, text)
+	assert.Contains(t, text, "skipped 1 keys, because their types")
 	n.log.wait(t, "odd-one")
 	n.log.wait(t, "loses the TTLs")
 	assert.Equal(t, ":2\r\n", n.ask("DBSIZE"))
@@ -36,5 +40,8 @@ func TestFinishDoesNotCountSkippedKeys(t *testing.T) {
 		dump: dumpWith(t, rdb.Header{}, "1"), stream: commands("ARSET kept 0 x", "ARSET gone 0 x", "DEL gone"),
 		keyspace: "db0:keys=2,expires=0,avg_ttl=0\r\n",
 	})
-	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), bulk("keys")+":1\r\n")
+	reply := n.ask("IMPORT", "FINISH", "60000")
+	assert.Contains(t, reply, bulk("keys")+":1\r\n")
+	assert.Contains(t, reply, bulk("keys_skipped")+":2\r\n")
+	assert.Contains(t, n.ask("IMPORT", "STATUS"), "keys_skipped:2\r\n")
 }

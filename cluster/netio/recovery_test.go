@@ -16,7 +16,9 @@ import (
 func TestAnIgnoredRestoreFromSaysWhy(t *testing.T) {
 	for own, logged := range map[string]bool{"the file dump.rdb": false, "a write-ahead log": true} {
 		dir, empty := t.TempDir(), "REDIS0009\xff"+strings.Repeat("\x00", 8)
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte(empty), 0o600))
+		if !logged {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte(empty), 0o600))
+		}
 		cfg, err := config.Load([]string{"--dir", dir, "--restore-from", t.TempDir()}, nil, nil)
 		require.NoError(t, err)
 		want := "restore-from is ignored, because " + dir + " already contains " + own

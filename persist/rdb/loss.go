@@ -2,27 +2,37 @@ package rdb
 
 import "fmt"
 
-// Loss describes a value, or part of a value, that Duva cannot load.
+// Loss describes a value, part of a value, or other data that Duva cannot load.
 type Loss struct {
 	offset  int64
 	DB      int
 	Key     string
 	What    string // such as "an array"
 	Partial bool   // the key is loaded, but its members' TTLs are lost
+	Keyless bool   // the data belongs to no key, such as a search index
 }
+
+// Lose returns the Loss of data in a KindModule event.
+func (e *Event) Lose(what string) *Loss { return &Loss{offset: e.Offset, What: what, Keyless: true} }
 
 // Refusal returns the error that should abort the load, or nil if loading may continue. skip is the value of the
 // skip-unknown-types setting.
 func (l *Loss) Refusal(skip bool) error {
-	if skip || l.Partial {
+	if skip {
 		return nil
 	}
 	err := fmt.Errorf("%s: %w; the setting skip-unknown-types yes leaves out such keys", l.What, ErrType)
+	if l.Partial || l.Keyless {
+		err = fmt.Errorf("cannot keep %s; to load the file anyway, set skip-unknown-types yes", l.What)
+	}
 	return &Error{Offset: l.offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
 }
 
 // String returns the warning to log when loading continues.
 func (l *Loss) String() string {
+	if l.Keyless {
+		return "left out " + l.What
+	}
 	if l.Partial {
 		return fmt.Sprintf("key %.1000q in database %d loses %s, so they never expire", l.Key, l.DB, l.What)
 	}

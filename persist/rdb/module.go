@@ -130,27 +130,37 @@ func (r *Reader) module(id uint64) (*Module, error) {
 	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, maxModuleFields)
 }
 
-// moduleAux skips a module's auxiliary data, which belongs to no key, and returns the module's name. It also reports
-// whether the data is just an empty list of spelling dictionaries, which RediSearch 2 writes to every RDB file.
-func (r *Reader) moduleAux() (_ []byte, void bool, _ error) {
+// SearchModule is the module type whose auxiliary data holds the definitions of Redis's search indexes.
+const SearchModule = "ft_index0"
+
+// moduleAux reads a module's auxiliary data, which belongs to no key, and keeps it if the module is SearchModule. void
+// reports that another module has stored only zeros, as RediSearch 2 does for its list of spelling dictionaries.
+func (r *Reader) moduleAux(e *Event) (void bool, _ error) {
 	id, err := r.src.length()
-	name := moduleName(id)
-	void = name == "scdtype00"
+	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
+	e.Key, void = []byte(m.Name), m.Name != SearchModule
+	if !void {
+		e.Module = m
+	}
 	for first := true; err == nil; first = false {
 		var form uint64
 		switch form, err = r.moduleForm(); {
 		case err != nil:
 		case first && form != uint64(ModuleUint): // the first field says whether to load before or after the keys
-			err = fmt.Errorf("%w %s: %d instead of the time to load them", ErrModule, name, form)
+			err = fmt.Errorf("%w %s: %d instead of the time to load them", ErrModule, m.Name, form)
 		case form == uint64(moduleEnd):
-			return []byte(name), void, nil
+			return void, nil
 		default:
 			var f ModuleField
-			f, err = r.moduleField(name, form)
+			f, err = r.moduleField(m.Name, form)
 			void = void && (first || f.Form == ModuleUint && f.Number == 0)
+			if e.Module != nil && !first && len(m.Fields) < maxModuleFields { // a cut list fails to decode
+				f.Bytes = owned(f.Bytes)
+				m.Fields = append(m.Fields, f)
+			}
 		}
 	}
-	return nil, false, err
+	return false, err
 }
 
 // moduleForm reads the type tag of the next field. This invalidates the bytes of the previous field.

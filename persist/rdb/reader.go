@@ -52,7 +52,7 @@ const (
 	KindSelect               // DB
 	KindResize               // DB, Items, Deadlines: hints, which may be wrong
 	KindFunction             // Key: the name of a library of functions; Value: its source
-	KindModule               // Key: the name of a module, whose data the Reader has skipped
+	KindModule               // Key: the name of a module; Module: its data, only for SearchModule
 	KindItem                 // Type, DB, Key, Value, Deadline; instead of Value, a container has Items, and TypeModule has Module
 	KindEnd                  // Checked
 	KindLoss                 // Loss; only with Options.Losses or Options.SkipDamaged
@@ -208,7 +208,7 @@ func (r *Reader) read() (Event, error) {
 			err = ErrFunction
 		case opModuleAux:
 			e.Kind = KindModule
-			e.Key, more, err = r.moduleAux()
+			more, err = r.moduleAux(&e)
 		case opEnd:
 			e.Kind = KindEnd
 			e.Checked, err = r.end()

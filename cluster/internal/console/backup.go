@@ -107,6 +107,9 @@ func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 	if done.Existing > 0 {
 		fmt.Fprintf(w, "skipped %d keys, because they exist\n", done.Existing)
 	}
+	if done.Unsupported > 0 {
+		fmt.Fprintf(w, "skipped %d keys, because their types are not supported\n", done.Unsupported)
+	}
 	if done.Skipped > 0 {
 		fmt.Fprintf(w, "skipped %d keys, because their origins have the current values\n", done.Skipped)
 	}

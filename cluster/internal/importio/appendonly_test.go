@@ -86,8 +86,8 @@ func TestAppendOnlyFilesNeverReplaceNewerKeys(t *testing.T) {
 		{why: "an older dump", appendOnly: "no", files: []string{"dump.rdb", theirs, "appendonly.aof", commands}, taken: true},
 		{why: "a newer dump", appendOnly: "no", files: []string{"appendonly.aof", commands, "dump.rdb", theirs}, warning: "which is older"},
 		{why: "as in Redis", appendOnly: "yes", files: []string{"appendonly.aof", commands, "dump.rdb", theirs}, taken: true},
-		{why: "an own dump", appendOnly: "yes", files: []string{"dump.rdb", ours, "appendonly.aof", commands}, warning: "has never loaded appendonly.aof"},
-		{why: "an own log", appendOnly: "yes", files: []string{"appendonly.aof", commands}, logged: true, warning: "has never loaded"},
+		{why: "an own dump", appendOnly: "yes", files: []string{"dump.rdb", ours, "appendonly.aof", commands}},
+		{why: "an own log", appendOnly: "yes", files: []string{"appendonly.aof", commands}, logged: true},
 		{why: "another name", appendOnly: "yes", files: []string{"aof/6379.aof.1.incr.aof", commands}, warning: "appenddirname"},
 	} {
 		files, warnings, err := FindAppendOnly(redisDirectory(t, tt.appendOnly, tt.files...), tt.logged)
@@ -129,7 +129,7 @@ func TestAppendOnlyFilesBringTheirIndexes(t *testing.T) {
 	dump, err := takeOver(create("flushed", "TAG") + request("FLUSHALL") + create("dropped", "TAG") + create("kept", "TAG") +
 		request("_FT._DROPINDEXIFX", "dropped", "_FORCEKEEPDOCS") + request("JSON.SET", "d", "$", `{"a":1}`) + request("SELECT", "1") + request("FLUSHDB"))
 	require.NoError(t, err)
-	creates := dumpIndexes(io.NewSectionReader(strings.NewReader(dump), 0, int64(len(dump))))
+	creates := dumpIndexes(io.NewSectionReader(strings.NewReader(dump), 0, int64(len(dump))), importer.Target{})
 	require.Len(t, creates, 1)
 	assert.Equal(t, "kept", string(creates[0][1]))
 	assert.Contains(t, dump, `{"a":1}`)

@@ -71,7 +71,7 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 			left = slices.Replace(left, at, at+1, lost...)
 		}
 	}
-	creates := append(dumpIndexes(dump), indexes...)
+	creates := append(dumpIndexes(dump, m.target), indexes...)
 	if err := m.checkRights(dump, len(indexes) > 0); err != nil {
 		return nil, err
 	}

@@ -19,25 +19,26 @@ import (
 // that never saves would go back to the same old backup on every startup.
 func OwnData(cfg *config.Config) string {
 	dump := dumpPath(cfg)
-	// If datadir.Fetched is missing, any dump counts as the server's own.
-	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10)
-	present := stampOf(dump)
-	fetched := present != "" && slices.Contains(strings.Split(string(noted), "\n"), present)
 	_, err := os.Lstat(dump)
-	if !errors.Is(err, fs.ErrNotExist) && !fetched {
+	if !errors.Is(err, fs.ErrNotExist) && !isFetched(cfg, stampOf(dump)) {
 		return "the file " + cfg.DBFilename
 	}
 	ofRedis, _, err := FindAppendOnly(cfg, false)
-	if ofRedis != nil || err != nil { // EnterDirectory reports the error
+	if ofRedis != nil || cmp.Or(err, checkRivals(cfg, false)) != nil { // EnterDirectory reports the error
 		return "append-only files of Redis"
 	}
 	return ""
 }
 
-// FetchDump installs a backup as the RDB file of a server that has no OwnData. fetch writes the backup, and reports
-// whether one exists. datadir.Fetched holds the stamps (fingerprints) of both the previous file and the new one, so a
-// crash between any two steps is safe.
-func FetchDump(cfg *config.Config, fetch func(io.Writer) (found bool, err error)) error {
+// isFetched reports whether FetchDump wrote the file with the given stamp. If datadir.Fetched is missing, it wrote none.
+func isFetched(cfg *config.Config, stamp string) bool {
+	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10)
+	return stamp != "" && slices.Contains(strings.Split(string(noted), "\n"), stamp)
+}
+
+// FetchDump installs a backup, which fetch writes, as the RDB file of a server that has no OwnData. datadir.Fetched
+// holds the stamps (fingerprints) of both the previous file and the new one, so a crash between any two steps is safe.
+func FetchDump(cfg *config.Config, fetch func(io.Writer) error) error {
 	disk, dump := vfs.OS(cfg.Dir), dumpPath(cfg)
 	present := stampOf(dump)
 	f, err := os.OpenFile(dump+".fetch.tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
@@ -45,9 +46,7 @@ func FetchDump(cfg *config.Config, fetch func(io.Writer) (found bool, err error)
 		return err
 	}
 	defer os.Remove(f.Name())
-	found, err := fetch(f)
-	err = cmp.Or(err, f.Sync(), f.Close())
-	if err != nil || !found {
+	if err := cmp.Or(fetch(f), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	err = vfs.WriteFile(disk, datadir.Fetched, []byte(present+"\n"+stampOf(f.Name())))

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -38,12 +37,12 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	}
 	in := io.TeeReader(rewound(dump), outbound.NewProgress(s.Log, "still checking the backup"))
 	goOn := func(int, []byte) error { return ctx.Err() }
-	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.noteLoss)
+	_, _, err = importer.CheckLosses(in, dump.Size(), m.target, goOn, m.noteLoss)
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(left, searchModule) {
-		missing = append(missing, "the indexes of Redis need FT.CREATE")
+	if n := m.restored().Unsupported; n > 0 {
+		missing = append(missing, fmt.Sprintf("%d keys were skipped, because their types are not supported", n))
 	}
 	err = m.repeat(dump, func() error { return m.fill(rewound(dump), progress) })
 	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)

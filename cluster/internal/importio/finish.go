@@ -20,12 +20,13 @@ var CatchUpTime = 10 * time.Second
 type finished struct {
 	keys, copied int64
 	skipped      int64 // keys in the dump that origins own
+	unsupported  int64 // keys left out because of skip-unknown-types
 	paused       time.Duration
 	users        []string // users that exist on the source but not here
 }
 
 func (f finished) write(to *resp.Reply) {
-	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)))
+	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)+min(1, f.unsupported)))
 	to.BulkString("keys")
 	to.Int(f.keys)
 	to.BulkString("copied_at_the_end")
@@ -35,6 +36,10 @@ func (f finished) write(to *resp.Reply) {
 	if f.skipped > 0 {
 		to.BulkString("keys_left_to_origins")
 		to.Int(f.skipped)
+	}
+	if f.unsupported > 0 {
+		to.BulkString("keys_skipped")
+		to.Int(f.unsupported)
 	}
 	if len(f.users) > 0 {
 		to.BulkString("users_not_copied")
@@ -244,7 +249,7 @@ func (f *finishing) end() error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f.done.skipped = m.skipped
+	f.done.skipped, f.done.unsupported = m.skipped, m.plan.Losses.Skipped()
 	m.result = f.done
 	if !m.endLocked(importFinished, nil) {
 		return errors.New("the import has ended meanwhile: see IMPORT STATUS")

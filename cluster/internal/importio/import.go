@@ -125,6 +125,7 @@ const (
 	importLoads    importState = "loading the dump"
 	importCatches  importState = "catching up"
 	importFollows  importState = "following"
+	importRedials  importState = "reconnecting" // only shown; see shownState
 	importFinishes importState = "finishing"
 	importFinished importState = "finished"
 	importFailed   importState = "failed"
@@ -361,7 +362,24 @@ func (m *importing) enter(state importState) {
 // enterLocked sets the state and publishes it in INFO.
 func (m *importing) enterLocked(state importState) {
 	m.state = state
-	m.srv.Node.ReportImport(string(state))
+	m.srv.Node.ReportImport(string(m.shownState()))
+}
+
+// shownState returns the state for IMPORT STATUS and INFO. The caller holds m.mu.
+func (m *importing) shownState() importState {
+	if m.err != nil && (m.state == importCatches || m.state == importFollows) {
+		return importRedials
+	}
+	return m.state
+}
+
+// noteLink records why the connection to the source is down, or nil once the source has accepted PSYNC. The caller
+// holds m.mu.
+func (m *importing) noteLink(err error) {
+	if !m.over() {
+		m.err = err
+		m.enterLocked(m.state)
+	}
 }
 
 func (m *importing) stop() error {
@@ -376,7 +394,7 @@ func (m *importing) stop() error {
 func (m *importing) status() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	text := fmt.Sprintf("state:%s\r\nsource:%s\r\n", m.state, m.server.Address)
+	text := fmt.Sprintf("state:%s\r\nsource:%s\r\n", m.shownState(), m.server.Address)
 	if m.err != nil {
 		text += fmt.Sprintf("error:%.500s\r\n", m.err)
 	}
@@ -388,6 +406,9 @@ func (m *importing) status() string {
 	text += fmt.Sprintf("stream_offset:%d\r\nstream_behind_bytes:%d\r\n", m.received, m.received-m.appliedLocked())
 	if m.target.Origins.OwnsAny() {
 		text += fmt.Sprintf("keys_left_to_origins:%d\r\nwrites_left_to_origins:%d\r\n", m.skipped, m.plan.Skipped())
+	}
+	if m.target.SkipUnknown {
+		text += fmt.Sprintf("keys_skipped:%d\r\n", m.plan.Losses.Skipped())
 	}
 	if m.state == importFinished {
 		text += fmt.Sprintf("keys:%d\r\npaused_ms:%d\r\n", m.result.keys, m.result.paused.Milliseconds())

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"duva/cluster/importer"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/internal/sliceutil"
@@ -15,11 +16,11 @@ import (
 	"duva/resp"
 )
 
-// searchModule is the name under which importer.Check reports the search indexes in a Redis dump. Their format changes
-// with every version, so an import asks the source for the definitions instead. It is harmless if those are newer than
-// the dump, because each FT.CREATE in the stream replaces any index of the same name, and FT.DROPINDEX is allowed to
-// find nothing.
-const searchModule = "module ft_index0"
+// searchModule is the name under which importer.Check reports the search indexes in a Redis dump. An import asks the
+// source for the definitions, which also works with an encoding that indexset.FromRedis does not know. It is harmless
+// if those are newer than the dump, because each FT.CREATE in the stream replaces any index of the same name, and
+// FT.DROPINDEX is allowed to find nothing.
+const searchModule = "module " + rdb.SearchModule
 
 // maxIndexes limits how many indexes a source may list. This server's own limit is lower.
 const maxIndexes = 10_000
@@ -60,21 +61,14 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 	return creates, lost, nil
 }
 
-// searchData returns the fields of searchModule in a dump. An rdb.Reader skips them, so searchData presents them to a
-// second reader as if they were a key's value.
+// searchData returns the fields of searchModule in a dump.
 func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
-	options := rdb.Options{Containers: true, Losses: true, Modules: func(string) bool { return true }}
-	for in := rdb.NewReader(rewound(dump), options); ; {
+	for in := importer.NewReader(rewound(dump), dump.Size()); ; {
 		e, err := in.Next()
 		if err != nil {
 			return nil, err
 		}
-		if e.Kind == rdb.KindModule && "module "+string(e.Key) == searchModule {
-			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // with an empty key
-			value := io.NewSectionReader(dump, e.Offset+1, dump.Size())
-			if e, err = rdb.NewReader(io.MultiReader(head, value), options).Next(); err != nil {
-				return nil, err
-			}
+		if e.Kind == rdb.KindModule && e.Module != nil {
 			return e.Module.Fields, nil
 		}
 	}
@@ -205,10 +199,10 @@ func counted(option string, list resp.Value) (words []string) {
 	return words
 }
 
-// dumpIndexes returns an FT.CREATE command for each index in a Duva dump that importer.Check has accepted. In such a
-// dump, the indexes precede all keys.
-func dumpIndexes(dump *io.SectionReader) (creates [][][]byte) {
-	for d := smallCommandsOf(dump); ; {
+// dumpIndexes returns an FT.CREATE command for each index in a dump that importer.Check has accepted for the target.
+// The indexes precede all keys.
+func dumpIndexes(dump *io.SectionReader, to importer.Target) (creates [][][]byte) {
+	for d := smallCommandsOf(dump).For(to); ; {
 		_, args, err := d.Next()
 		switch {
 		case err == nil && string(args[0]) == "FT.CREATE":

@@ -20,6 +20,8 @@ type Restored struct {
 	Skipped int64 // keys not restored because origins own them
 
 	Existing int64 // keys left unchanged because of Skip
+
+	Unsupported int64 // keys left out because of skip-unknown-types
 }
 
 // Restore writes the keys in a dump, and returns their counts. It changes nothing until the entire dump has been
@@ -127,7 +129,7 @@ func (s *Server) undoRestore(dump *io.SectionReader) error {
 		}
 		return m.put(db, [][]byte{[]byte("UNLINK"), key})
 	})
-	for _, create := range dumpIndexes(dump) {
+	for _, create := range dumpIndexes(dump, m.target) {
 		err = cmp.Or(err, m.dropIndex(create[1]))
 	}
 	if err == nil {
@@ -159,8 +161,6 @@ func (m *importing) loadAll(dump *io.SectionReader) error {
 	switch {
 	case err != nil:
 		return err
-	case strings.Contains(left, searchModule):
-		return fmt.Errorf("%w, but not the indexes of Redis: create them with FT.CREATE, or use IMPORT", errRestored)
 	case left != leftBefore:
 		return fmt.Errorf("%w: %s", errDefinitions, cmp.Or(last, left))
 	}

@@ -44,7 +44,7 @@ func (s *skipping) handleReply(command []byte, errText string) bool {
 func (m *importing) restored() Restored {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	done := Restored{Keys: m.keys - m.skipped, Skipped: m.skipped}
+	done := Restored{Keys: m.keys - m.skipped, Skipped: m.skipped, Unsupported: m.plan.Losses.Skipped()}
 	if m.skips != nil {
 		// The difference can be negative, because a key that expires between attempts is created more than once.
 		done.Existing = max(0, done.Keys-m.skips.created)

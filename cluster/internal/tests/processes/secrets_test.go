@@ -57,7 +57,8 @@ func TestProcessesFollowTheirChangedSecrets(t *testing.T) {
 func TestProcessesReportARestoreAtEachRestart(t *testing.T) {
 	s := newServers(t, 1)
 	_, port, _ := strings.Cut(s.addresses[0], ":")
-	cmd := exec.Command(s.bin, "--port", port, "--dir", s.home(0), "--save", "", "--restore-from", t.TempDir())
+	cmd := exec.Command(s.bin, "--port", port, "--dir", s.home(0), "--save", "", "--restore-from",
+		savedKeys(t, "SET", 1, 10))
 	proctest.Await(t, proctest.StartServer(t, cmd).Printed("finding=restore-repeats"))
 }
 

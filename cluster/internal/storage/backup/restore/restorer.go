@@ -50,12 +50,12 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 		}
 		return removeChoice(cfg)
 	}
-	err := importio.FetchDump(cfg, func(w io.Writer) (bool, error) {
+	err := importio.FetchDump(cfg, func(w io.Writer) error {
 		choice, err := schedule.Fetch(ctx, cfg, w, log)
-		if err != nil || choice.File == "" {
-			return false, err
+		if err != nil {
+			return err
 		}
-		return true, writeJSON(vfs.OS(cfg.Dir), datadir.Manifest, choice)
+		return writeJSON(vfs.OS(cfg.Dir), datadir.Manifest, choice)
 	})
 	if err != nil {
 		return fmt.Errorf("restore-from: %w", err)

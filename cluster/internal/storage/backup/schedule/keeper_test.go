@@ -100,7 +100,7 @@ const (
 func livesThrough(t *testing.T, location string, s3 config.S3) {
 	s := newServer(t, location, s3)
 	require.NoError(t, CheckTarget(t.Context(), s.cfg))
-	assert.Empty(t, s.fetch())
+	assert.Contains(t, s.fetch(), location+" has no backup; check the location")
 	s.after(0, "abc")
 	s.after(1, "abcd")
 	assert.EqualValues(t, 4, s.report.Keys)
@@ -117,14 +117,14 @@ func livesThrough(t *testing.T, location string, s3 config.S3) {
 	s.cfg.Backup.RestoreFrom += "/" + s.report.BeforeLoss
 	assert.Equal(t, dumpOf("abcd"), s.fetch())
 
-	var log strings.Builder
 	s.cfg.Backup.RestoreFrom = strings.TrimSuffix(location, subfolder)
-	choice, err := Fetch(t.Context(), s.cfg, io.Discard, slog.New(slog.NewTextHandler(&log, nil)))
-	require.NoError(t, cmp.Or(err, CheckSource(t.Context(), s.cfg)), "a server starts above the backups")
-	assert.Empty(t, choice.File)
 	hint := "subfolders have RDB files, such as eu/prod/" + s.report.BeforeLoss
-	assert.Contains(t, log.String(), hint)
-	assert.Contains(t, strings.Join(s.cfg.Warnings, "\n"), hint)
+	assert.Contains(t, s.fetch(), hint)
+	s.cfg.Dir, s.cfg.DBFilename = t.TempDir(), "dump.rdb"
+	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), hint)
+	require.NoError(t, os.WriteFile(filepath.Join(s.cfg.Dir, "dump.rdb"), []byte(dumpOf("a")), 0o600))
+	assert.NoError(t, CheckSource(t.Context(), s.cfg), "a server with keys starts")
+	assert.Contains(t, strings.Join(s.cfg.Notes, "\n"), hint)
 }
 
 func TestBackupsAreTakenPrunedAndFetched(t *testing.T) {
@@ -297,6 +297,13 @@ func TestAFileIsRestoredBesideJSONThatTheServerMayNotRead(t *testing.T) {
 	assert.NoError(t, check(http.StatusForbidden, "AccessDenied"))
 	assert.Contains(t, strings.Join(s.cfg.Warnings, "\n"), "no users or settings")
 	assert.Error(t, check(http.StatusBadRequest, "ExpiredToken"))
+
+	require.NoError(t, to.Put(t.Context(), "all.rdb", 0, func(w io.Writer) error {
+		_, err := io.WriteString(w, strings.Replace(dumpOf("a"), "\xfe", "\xfa\x0cduva-version\x011\xfe", 1))
+		return err
+	}))
+	assert.ErrorContains(t, check(http.StatusForbidden, "AccessDenied"), "read access to all.json",
+		"the users of a recovered file must not be lost")
 }
 
 func TestWrongSettingsAreNamed(t *testing.T) {
