@@ -62,9 +62,21 @@ func unsureDocuments(name string, args [][]byte) (keys [][]byte) {
 	return keys
 }
 
-// recopyDocuments sets aside the keys that unsureDocuments returns.
+// deepPath matches only paths with several steps. Deleting their matches cannot empty a document.
+var deepPath = regexp.MustCompile(`^\$?\.?[\w-]+[.\[]`)
+
+// deletesPart reports whether a command is JSON.DEL or JSON.FORGET with a path other than the root.
+func deletesPart(name string, args [][]byte) bool {
+	return (name == "json.del" || name == "json.forget") && len(args) > 2 && !isRoot(args[2])
+}
+
+// recopyDocuments sets aside the documents that a command may leave different here than in the source.
 func (p *Plan) recopyDocuments(name string, args [][]byte) error {
-	for _, key := range unsureDocuments(name, args) {
+	keys := unsureDocuments(name, args)
+	if p.BeforeRedis8 && deletesPart(name, args) && !deepPath.Match(args[2]) {
+		keys = args[1:2]
+	}
+	for _, key := range keys {
 		if err := p.putAside(Key{p.db, string(key)}, untilRecopied); err != nil {
 			return err
 		}
@@ -227,7 +239,7 @@ func (r *Replay) runJSON(db int, name string, args [][]byte) (ran bool, err erro
 	if steps := r.stepsOf(db, name, args); steps != nil {
 		return true, r.runSteps(db, args, steps)
 	}
-	if (name == "json.del" || name == "json.forget") && len(args) > 2 && !isRoot(args[2]) {
+	if deletesPart(name, args) {
 		return true, r.runJSONDel(db, withoutFormat(name, args))
 	}
 	return false, nil

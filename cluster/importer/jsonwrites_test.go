@@ -76,3 +76,13 @@ func TestAnImportCopiesADocumentAgainIfAWriteMayDiffer(t *testing.T) {
 		assert.Empty(t, p.Left(), line)
 	}
 }
+
+func TestAnImportFromRedis7CopiesADocumentThatMayHaveBeenEmptied(t *testing.T) {
+	for path, want := range map[string]int{"$.a": 1, "$[*]": 1, "a": 1, "$": 0, "$.a.b": 0, "a[0]": 0} {
+		p := NewPlan(commands, alone)
+		p.BeforeRedis8 = true
+		_, err := p.Add(words("JSON.DEL k "+path), nil)
+		require.NoError(t, err)
+		assert.Equal(t, want, p.Count(), path)
+	}
+}

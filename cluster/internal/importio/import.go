@@ -297,6 +297,11 @@ func (m *importing) noteSource(facts map[string]string) {
 	major, _, _ := strings.Cut(facts["valkey_version"], ".")
 	version, _ := strconv.Atoi(major)
 	m.valkey9 = version >= 9
+	major, _, _ = strings.Cut(facts["redis_version"], ".")
+	version, err := strconv.Atoi(major)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.plan.BeforeRedis8 = err == nil && version < 8
 }
 
 // run imports the dump and then applies the stream.
