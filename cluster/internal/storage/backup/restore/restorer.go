@@ -63,6 +63,18 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 	return nil
 }
 
+// Check is schedule.CheckSource, but accepts a location without a backup if the server doesn't need one to start.
+func Check(ctx context.Context, cfg *config.Config) error {
+	err := schedule.CheckSource(ctx, cfg)
+	_, logErr := vfs.OS(cfg.Dir).Stat(datadir.Super)
+	if errors.Is(err, schedule.ErrNoBackup) && Ignored(cfg, logErr == nil) != "" {
+		cfg.NoteChange("this server has its own data, but it will not start with an empty dir, because restore-from "+
+			"%v", err)
+		return nil
+	}
+	return err
+}
+
 // Ignored returns the reason why Fetch would ignore restore-from, or "" if it wouldn't.
 func Ignored(cfg *config.Config, logged bool) string {
 	if cfg.Backup.RestoreFrom == "" {

@@ -120,11 +120,7 @@ func livesThrough(t *testing.T, location string, s3 config.S3) {
 	s.cfg.Backup.RestoreFrom = strings.TrimSuffix(location, subfolder)
 	hint := "subfolders have RDB files, such as eu/prod/" + s.report.BeforeLoss
 	assert.Contains(t, s.fetch(), hint)
-	s.cfg.Dir, s.cfg.DBFilename = t.TempDir(), "dump.rdb"
-	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), hint)
-	require.NoError(t, os.WriteFile(filepath.Join(s.cfg.Dir, "dump.rdb"), []byte(dumpOf("a")), 0o600))
-	assert.NoError(t, CheckSource(t.Context(), s.cfg), "a server with keys starts")
-	assert.Contains(t, strings.Join(s.cfg.Notes, "\n"), hint)
+	assert.ErrorIs(t, CheckSource(t.Context(), s.cfg), ErrNoBackup)
 }
 
 func TestBackupsAreTakenPrunedAndFetched(t *testing.T) {
