@@ -28,13 +28,13 @@ type batch struct {
 func (b *batch) open() bool { return b.next < len(b.estimates) }
 
 // deviations returns the safety margin for estimates, in standard deviations. A range query needs a wide margin so that
-// it does not lose vectors near its edge. A KNN query needs less, because most of the K nearest are well within the
-// limit, especially when the results of several stores are merged.
+// it does not lose vectors near its edge. A KNN query needs less, but with fewer than 2 it misses the nearest vector
+// where many distances are almost equal.
 func (s *Search) deviations() float64 {
 	if s.query.K == All {
 		return 3
 	}
-	margin := 0.5
+	margin := 2.0
 	for effort := 20; effort <= s.query.Effort && margin < 5; effort *= 2 {
 		margin += 0.5
 	}

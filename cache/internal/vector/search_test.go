@@ -208,7 +208,7 @@ func TestAnApproximateSearchSparesMostDistances(t *testing.T) {
 		s.Set(doc, shifted())
 	}
 	search := s.Search(Query{Vector: shifted(), K: 1, Radius: Anywhere})
-	assert.True(t, search.Step(s.Len()*256/8))
+	assert.True(t, search.Step(s.Len()*256*2/3))
 	assert.Len(t, search.Matches(), 1)
 }
 
