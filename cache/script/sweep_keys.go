@@ -35,7 +35,7 @@ func (k *sweptKey) hasStandIn() bool { return k.known >= typeAndTTL && k.known <
 // keyTable is a hash table with linear probing. A Go map would use more memory than the keys themselves. Keys and names
 // are allocated in blocks, because so many small objects would slow down the garbage collector.
 type keyTable struct {
-	buckets []keyBucket // the length is a power of two; at most half are in use
+	buckets []keyBucket // the length is a power of two; at most three quarters are in use
 	blocks  []*[keysPerBlock]sweptKey
 	names   strings.Builder // the block that new names are appended to
 	count   int
@@ -78,7 +78,7 @@ func (t *keyTable) grow() {
 
 // get looks up a key, adding it if necessary, and reports whether it was added.
 func (t *keyTable) get(db int, key cache.Key) (k *sweptKey, added bool) {
-	if 2*t.count == len(t.buckets) {
+	if 4*t.count == 3*len(t.buckets) {
 		t.grow()
 	}
 	hash := uint32(key.Hash) | 1

@@ -95,7 +95,7 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 // parts together make the same writes as the trial over all keys (whole). It gives up after maxPartSteps.
 func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
 	merged := Sweep{blank: s.call.Plan.Sweep.blank}
-	together := trial{uses: make([]keyUse, s.keys.count)}
+	together := trial{sweep: s}
 	maxSteps := s.steps + maxPartSteps
 	for _, part := range parts {
 		t := s.try(part)

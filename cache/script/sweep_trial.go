@@ -71,7 +71,9 @@ type trial struct {
 	command []byte      // buffer for the current command in RESP
 	options []byte      // options of the last valid SCAN, in RESP
 
+	// usedKeys and uses are allocated on first use, after the large reply to KEYS has been freed.
 	usedKeys  []*sweptKey // the keys that the script has used, in order of first use
+	listed    int         // how many keys the script's scans have added since usedKeys was last grown
 	uses      []keyUse    // by sweptKey.number
 	lastWrite *keyWrite   // the latest write, or nil
 	reply     resp.Value
@@ -104,7 +106,6 @@ func (s *SingleSweep) try(v view) *trial {
 		sweep:      s,
 		heldBefore: s.held,
 		lists:      map[keyQuery][]*sweptKey{},
-		uses:       make([]keyUse, s.keys.count),
 		maxSteps:   minTrialSteps + trialStepsPerByte*(s.held+copiedKeyBytes*int64(s.keys.count)),
 	}
 	layout := cache.Layout{
@@ -199,8 +200,8 @@ func (t *trial) written() []*sweptKey {
 
 // useOf returns the keyUse for any key of the sweep. The pointer is valid until the next call.
 func (t *trial) useOf(k *sweptKey) *keyUse {
-	for int(k.number) >= len(t.uses) {
-		t.uses = append(t.uses, keyUse{})
+	if int(k.number) >= len(t.uses) {
+		t.uses = append(t.uses, make([]keyUse, t.sweep.keys.count-len(t.uses))...)
 	}
 	return &t.uses[k.number]
 }
@@ -327,7 +328,7 @@ func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
 func (t *trial) use(k *sweptKey, needed detail) {
 	use := t.useOf(k)
 	if use.needs == noDetail {
-		t.usedKeys = append(t.usedKeys, k)
+		t.usedKeys, t.listed = append(slices.Grow(t.usedKeys, t.listed), k), 0
 		t.retain(len(k.name))
 	}
 	use.needs = max(use.needs, needed)
@@ -377,7 +378,7 @@ func (t *trial) prepare(k *sweptKey, args ...[]byte) {
 
 // finds reports whether a key exists at this point of the script.
 func (t *trial) finds(k *sweptKey) bool {
-	if !t.useOf(k).local {
+	if int(k.number) >= len(t.uses) || !t.uses[k.number].local {
 		return k.exists && !k.vanished
 	}
 	t.deleteIfEmptied(k)
@@ -408,8 +409,10 @@ func (t *trial) scan(cmd *cache.Command, args [][]byte) {
 		e.reply.BulkInt(t.cursor)
 	}
 	e.spend(stepWork * len(keys))
-	t.present = append(t.present[:0], keys...)
-	keys = slices.DeleteFunc(t.present, func(k *sweptKey) bool { return !t.finds(k) })
+	if gone := func(k *sweptKey) bool { return !t.finds(k) }; slices.ContainsFunc(keys, gone) {
+		t.present = append(t.present[:0], keys...)
+		keys = slices.DeleteFunc(t.present, gone)
+	}
 	e.reply.Array(len(keys))
 	for _, k := range keys {
 		e.reply.BulkString(k.name)
@@ -453,7 +456,7 @@ func (t *trial) list(q keyQuery) []*sweptKey {
 		})
 	}
 	t.lists[q] = keys
-	t.usedKeys = slices.Grow(t.usedKeys, len(keys))
+	t.listed += len(keys)
 	return keys
 }
 
