@@ -90,7 +90,8 @@ func TestTheMessagesOfOlderEntriesAreNotCharged(t *testing.T) {
 	for level, want := range map[uint8]string{9: ":1", 12: ":1", 13: tooMany} {
 		s := newServer()
 		c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Level: level, Bound: 2, Tally: new(cache.Tally),
-			Args: [][]byte{[]byte("EVAL"), []byte(publishPages), []byte("0"), []byte("10000")}, Reply: &resp.Reply{Proto: 2}}
+			Args: [][]byte{[]byte("EVAL"), []byte(publishPages), []byte("0"), []byte("10000")}}
+		c.Reply = &resp.Reply{Proto: 2}
 		s.space.Do(&c)
 		assert.Contains(t, string(c.Reply.AppendTo(nil)), want, level)
 	}
@@ -100,7 +101,8 @@ func TestALoggedScriptIsChargedOnlyForTheMessagesOfItsEntry(t *testing.T) {
 	s := newServer()
 	eval := func(entry *cache.Tally) string {
 		c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Level: 13, Bound: 2, Tally: entry,
-			Args: [][]byte{[]byte("EVAL"), []byte(publishPages), []byte("0"), []byte("5000")}, Reply: &resp.Reply{Proto: 2}}
+			Args: [][]byte{[]byte("EVAL"), []byte(publishPages), []byte("0"), []byte("5000")}}
+		c.Reply = &resp.Reply{Proto: 2}
 		s.space.Do(&c)
 		return string(c.Reply.AppendTo(nil))
 	}
