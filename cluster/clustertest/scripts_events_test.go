@@ -56,7 +56,7 @@ func TestScenarioOnlySubscribersThatMissAScriptsEventsAreDisconnected(t *testing
 			listen("PSUBSCRIBE", "__keyspace@0__:oth*"), listen("SUBSCRIBE", "news"),
 		}
 		require.Equal(t, ":1", w.talk(leader).do("EVAL", `redis.call('MSET', KEYS[1], 1, KEYS[2], 1)
-			for i = 1, 150000 do redis.call('EXPIRE', KEYS[1], 1800) end
+			for i = 1, 200000 do redis.call('EXPIRE', KEYS[1], 1800) end
 			redis.call('DEL', KEYS[2]) return redis.call('PUBLISH', 'news', 'done')`, "2", "session:1", "other"))
 		w.pass(time.Second)
 		for i, listener := range affected {
