@@ -15,6 +15,7 @@ func TestLargeSweepsWaitForEachOtherAndKeepTheirGuards(t *testing.T) {
 		s := w.leaderOf(0)
 		c, pauser := w.plainClient(s), w.talk(w.leaderOf(1))
 		c.storeGroup(t, "many:", 9000)
+		c.storeGroup(t, "kept:", 9000) // separate keys, because waiting sweeps may run in either order
 		c.storeGroup(t, "few:", 20)
 		c.storeGroup(t, "first:", 20)
 		begin := func(pattern, limit string) *talk {
@@ -26,7 +27,7 @@ func TestLargeSweepsWaitForEachOtherAndKeepTheirGuards(t *testing.T) {
 
 		pauser.say("CLIENT PAUSE 5000 WRITE") // so the first sweep keeps the only turn
 		first := begin("first:*", "20")
-		leaves, refuses, deletes := begin("many:*", "9000"), begin("many:*", "8999"), begin("many:*", "9000")
+		leaves, refuses, deletes := begin("many:*", "9000"), begin("kept:*", "8999"), begin("many:*", "9000")
 		assert.Equal(t, ":-1", begin("few:*", "19").reply(0), "a small sweep needs no turn")
 		assert.Empty(t, first.replies)
 		assert.Empty(t, refuses.replies)
@@ -35,6 +36,6 @@ func TestLargeSweepsWaitForEachOtherAndKeepTheirGuards(t *testing.T) {
 
 		pauser.say("CLIENT UNPAUSE")
 		assert.Equal(t, []string{":20", ":-1", ":9000"}, []string{first.reply(0), refuses.reply(0), deletes.reply(0)})
-		assert.Equal(t, ":20", c.say("DBSIZE"))
+		assert.Equal(t, ":9020", c.say("DBSIZE"))
 	})
 }
