@@ -173,8 +173,8 @@ func (s *Space) runBatch(b *Batch) {
 		b.noteWrites()
 	}
 	origins, watch := s.HasOrigins(), b.stopwatch()
-	if origins && !b.Known && b.Borrows() {
-		s.borrow(b)
+	if origins && !b.Known && b.hasLoans() && !s.borrow(b) {
+		return
 	}
 	if origins && b.Whole && !b.Known && b.First != nil && !s.loadWhole(b) {
 		return

@@ -305,10 +305,22 @@ func (s *Space) lacks(c *Call) (next Absence, fault string) {
 	return next, fault
 }
 
+// OriginPrefetch is an optional interface of Origins.
+type OriginPrefetch interface {
+	// Prefetches reports whether it is worth loading a key before the call that needs it is due.
+	Prefetches(k *Key) bool
+}
+
 // lookAhead begins to load the keys that the calls from c on will miss, so that they do not wait one after another.
 func (s *Space) lookAhead(c *Call) {
+	wasted := func(k Key) bool {
+		origins, ok := s.store(&k).origins.(OriginPrefetch)
+		return ok && !origins.Prefetches(&k)
+	}
 	for ; c != nil; c = c.Next {
-		s.lacks(c)
+		if !slices.ContainsFunc(c.Keys, wasted) {
+			s.lacks(c)
+		}
 	}
 }
 

@@ -22,8 +22,11 @@ type Found struct {
 	Dump   []byte   // a value of any type in the format of the command DUMP; then TTL is that of the key itself
 
 	// TTL is the lifetime that the origin has given to the value. 0 means that it gave none, so the ttl of the origin's
-	// line counts. A negative one means that the cache must not keep the value.
+	// line counts.
 	TTL time.Duration
+
+	// Once reports whether the origin forbids caching the result, which therefore answers a single command.
+	Once bool
 
 	// Unasked reports whether the result follows from the key alone. It says nothing about whether the origin works.
 	Unasked bool

@@ -144,6 +144,18 @@ func (t *Table) begin(key []byte, line int) Load {
 	return load
 }
 
+// Separate returns another load of the same key, whose result is only for w. It is outdated from the start, so that
+// nobody joins it. ok is false if the table is Busy.
+func (t *Table) Separate(like *Load, w Waiter) (load Load, ok bool) {
+	if t.Busy() {
+		return load, false
+	}
+	t.next++
+	t.loads++
+	t.outdated[t.next] = []Waiter{w}
+	return Load{ID: t.next, Line: like.Line, Key: like.Key}, true
+}
+
 // Key returns a key of a line. Its name must not change.
 func (t *Table) Key(line int, name []byte) Key {
 	stars, _ := t.lines[line].pattern.Match(nil, name)

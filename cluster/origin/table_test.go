@@ -127,7 +127,7 @@ func TestLifetimes(t *testing.T) {
 		ttl   time.Duration
 		least int64
 		most  int64
-	}{{0, 9_001, 10_000}, {time.Hour, 3_240_001, 3_600_000}, {-1, 1000, 1000}, {time.Millisecond, 1, 1}} {
+	}{{0, 9_001, 10_000}, {time.Hour, 3_240_001, 3_600_000}, {time.Millisecond, 1, 1}} {
 		for seed := range uint64(100) {
 			got := (&origin.Found{TTL: tt.ttl}).Deadline(line, 0, seed*7919)
 			assert.GreaterOrEqual(t, got, tt.least, tt.ttl)

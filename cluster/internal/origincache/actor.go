@@ -31,7 +31,6 @@ type originActor struct {
 	beginScheduled bool         // a beginAgain message is scheduled
 	stores         []*storeRequest
 	lastErr        error // the most recent error that indicated an outage
-	warnedExpires  bool  // already warned that the expires_at column is used as the TTL without being configured
 	warnedPartial  bool  // already warned that a value is missing rows or columns
 
 	fresh     freshnessState
@@ -59,6 +58,8 @@ type originActor struct {
 	gaps    atomic.Int64
 	removed atomic.Bool  // ORIGIN REMOVE has removed the origin
 	warned  atomic.Int64 // when warnLateRefusal last logged, or 0 if never
+
+	forbidsCaching atomic.Bool // the result of the last load could not be cached
 
 	// Current errors, which other actors read for INFO and ORIGIN LIST. Each is nil if there is no such error.
 	down       atomic.Pointer[outage] // the origin is down
@@ -197,11 +198,8 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	if ttl := m.found.TTL; ttl > 0 && (a.briefest == 0 || ttl < a.briefest) {
 		a.briefest = ttl
 	}
-	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.warnedExpires {
-		a.warnedExpires = true
-		a.engine.logger.Warn("using the expires_at column as the key's TTL, so expired rows count as missing and only "+
-			"writes with a TTL update it; add `expires expires_at` to the origin setting to confirm this, or `expires "+
-			"no` to turn it off", "pattern", a.cfg.Pattern)
+	if m.err == nil && !m.found.Unasked {
+		a.forbidsCaching.Store(m.found.Once)
 	}
 	if reason := m.found.Warning; reason != "" && !a.warnedPartial {
 		a.warnedPartial = true

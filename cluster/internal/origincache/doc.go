@@ -57,6 +57,7 @@
 //
 //   - A write, a deletion or a notice during a load makes the load outdated. Its value is not cached, and its
 //     clients retry. Only a reader that has already waited several times gets the value anyway; see borrowsAt.
+//   - A result that its origin forbids caching answers one client, and never enters the cache or the log.
 //   - In a cluster, a node that does not lead the shard never loads a key for a client. It returns the request, which
 //     then goes to the leader.
 //   - A write enters the log only if the keys that it needs will exist when it is applied, or are absent from their
@@ -127,6 +128,7 @@
 //	logs              log_hook.go decides which calls go into an entry; log_updates.go proposes loaded values and
 //	                  deletions; log_split.go handles shard splits; log_hook_sort.go makes SORT wait for its keys
 //	read-through      read_load.go loads a key; read_wait.go parks waiting clients; read_budget.go limits memory;
+//	                  read_once.go handles results that must not be cached;
 //	                  read_stale.go serves stale values in an outage; read_maintenance.go does background work
 //	write-through     through_queue.go defines the queues; through_txn.go computes the new values; through_store.go
 //	                  sends them; through_install.go writes them to the log; through_fencing.go handles a failover;

@@ -114,7 +114,7 @@ func (w *pendingWrites) has(k *cache.Key) bool {
 
 // loadMissing requests the keys that a call needs and that may not exist when the next entry is applied. It returns
 // cache.Unknown if the call can proceed, cache.Awaited if it must wait, and cache.Failed if it fails with errMsg.
-func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
+func (h *logHook) loadMissing(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
 		return cache.Unknown, ""
 	}
@@ -129,7 +129,7 @@ func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absen
 		if ld.table.Line(k.Bytes) < 0 {
 			continue
 		}
-		if now < ld.existsUntil(k, now) {
+		if now < ld.existsUntil(k, now) || b.Lent(c, k) {
 			continue
 		}
 		n, s := ld.Missing(k, now)
@@ -181,7 +181,7 @@ func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (n
 		if !h.writesThrough(c, false) || judge(c) != cache.Accepted || h.refusal(c, now) != "" {
 			break
 		}
-		if next, _ := h.loadMissing(c, now); next != cache.Unknown {
+		if next, _ := h.loadMissing(b, c, now); next != cache.Unknown {
 			break
 		}
 		if next, _ := h.storeTxn(b, c, now); next != cache.Awaited || c.Sent == nil {
@@ -208,7 +208,8 @@ func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) 
 		if len(c.Keys) > 0 {
 			ld := h.engine.loaderOf(&c.Keys[0])
 			t := ld.newTxn(ld.shard.space, first, b.Whole)
-			return h.engine.loaderOf(t.key).send(t)
+			h.log.space.WithLoans(b, now, func() { next, errMsg = h.engine.loaderOf(t.key).send(t) })
+			return next, errMsg
 		}
 	}
 }
@@ -224,6 +225,9 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
 	}
+	if h.defersLoad(r.Batch, c, now) {
+		return commit.Proceed // Divert stops the batch
+	}
 	next, errMsg := cache.Failed, ""
 	if senderOf(r).FromClient() {
 		errMsg = h.refusal(c, now)
@@ -232,7 +236,7 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 		}
 	}
 	if errMsg == "" {
-		next, errMsg = h.loadMissing(c, now)
+		next, errMsg = h.loadMissing(r.Batch, c, now)
 	}
 	if next == cache.Unknown {
 		next, errMsg = h.loadSortKeys(r.Batch, c, now)
@@ -267,7 +271,7 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	if c != b.First && b.Borrows() {
 		return commit.Wait
 	}
-	if c != b.First && h.Previews(c) {
+	if c != b.First && h.Previews(c) || h.defersLoad(b, c, now) {
 		return commit.Wait
 	}
 	if !senderOf(r).FromClient() || !h.writesThrough(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {

@@ -35,7 +35,7 @@ func TestAReadWaitsForAnEntryThatForgetsItsKey(t *testing.T) { // origin:O15
 		return c
 	}
 	lacks := func() cache.Absence {
-		next, _ := h.loadMissing(call(0, "get", "row:a"), 1)
+		next, _ := h.loadMissing(new(cache.Batch), call(0, "get", "row:a"), 1)
 		return next
 	}
 	space.Do(call(cache.Loaded, "set", "row:a", "x"))

@@ -43,6 +43,8 @@ type loader struct {
 	call  cache.Call
 	keys  [1]cache.Key
 
+	onceDraft *cache.Draft // created on first use; see answerWrite
+
 	overLimit []overLimit   // in order of expiration
 	queues    *writeQueues  // nil if no origin has `write through`
 	entire    bool          // at least one origin is a write-through Redis server; see isEntire
@@ -165,9 +167,13 @@ func (s *Shard) loaded(m *loadedKey) {
 
 // loadEnded completes a load, whether or not its value was stored.
 func (s *Shard) loadEnded(u *update, now cache.Millis) {
-	table, exists := s.loader.table, u.err == nil && u.found.Exists
+	table, exists := s.loader.table, u.cacheable()
 	current, waiting := table.End(&u.load, &u.found, u.err, now)
-	lend(u, waiting)
+	if u.err == nil && u.found.Once {
+		waiting = s.loader.lendOnce(u, current, waiting)
+	} else {
+		lend(u, waiting)
+	}
 	if u.unfit {
 		failSoon(waiting)
 	}
@@ -180,7 +186,7 @@ func (s *Shard) loadEnded(u *update, now cache.Millis) {
 	}
 	if current && exists && u.args != nil && u.errMsg == "" {
 		k := s.space.Layout().Key(u.load.Key.Name)
-		s.loader.noteCached(u.load.Line, &k, u.deadline, (u.firm() || u.overLimitUntil != 0) && !s.space.IsFirm(&k))
+		s.loader.noteCached(u.load.Line, &k, u.deadline, (u.found.Firm || u.overLimitUntil != 0) && !s.space.IsFirm(&k))
 	}
 	if u.overLimitUntil != 0 {
 		s.engine.origins[u.load.Line].gaps.Add(1)
@@ -201,9 +207,9 @@ func (s *Shard) decide(u *update, now cache.Millis) {
 		s.keepStale(u, now)
 	case origin.IsOutage(u.err):
 		s.serveStale(u, now)
-	case u.err == nil && u.found.Exists:
+	case u.cacheable():
 		s.keep(u, now)
-	case u.err == nil && (ahead || u.background != nil || s.space.HasStale(&k, now)): // the row was deleted
+	case u.err == nil && (ahead || u.background != nil || s.space.HasStale(&k, now)): // drop the old value
 		u.args = unloadCommand(u.load.Key.Name)
 	}
 }
@@ -221,7 +227,7 @@ func (s *Shard) keep(u *update, now cache.Millis) {
 		return
 	}
 	value := s.newValue(&k, &u.found, now)
-	firm := u.firm() && s.engine.MarksFirm()
+	firm := u.found.Firm && s.engine.MarksFirm()
 	if value == nil && (firm != s.space.IsFirm(&k) || recordsDeadlines(cfg)) {
 		value, u.client = foundValue(&u.found), SilentClient
 	} else if value != nil {
@@ -248,8 +254,8 @@ func (s *Shard) keep(u *update, now cache.Millis) {
 	}
 }
 
-// firm reports whether the origin forbids the use of a loaded value after its deadline.
-func (u *update) firm() bool { return u.found.Firm || u.found.TTL < 0 }
+// cacheable reports whether the load has found a value that may be cached.
+func (u *update) cacheable() bool { return u.err == nil && u.found.Exists && !u.found.Once }
 
 // extend makes u only set the deadline, for a key that already has the right value.
 func (u *update) extend(key []byte) {

@@ -2,6 +2,7 @@ package origincache
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"sync/atomic"
 
@@ -22,7 +23,8 @@ const borrowsAt = 3
 // caller holds the keys' shard actors.
 func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	if b.Waits <= 1 || b.Stall == nil || b.Stall.Call != b.First {
-		b.Stall = &cache.Stall{Call: b.First, Since: e.now(), Loans: loansOf(b)}
+		b.Stall = &cache.Stall{Call: b.First, Since: e.now()}
+		b.Stall.Loans, b.Stall.Writes = loansOf(b)
 	}
 	for c := range b.Unit() {
 		for i := range c.Keys {
@@ -37,26 +39,29 @@ func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	return until
 }
 
-// loansOf returns an empty loan for each key that a batch's next call or transaction needs, sorted by key. It returns
-// nil if the call or transaction writes.
-func loansOf(b *cache.Batch) (loans []cache.Loan) {
+// loansOf returns an empty loan for each key that a batch's next call or transaction needs or deletes, sorted by key.
+// It also reports whether the call or transaction writes.
+func loansOf(b *cache.Batch) (loans []cache.Loan, writes bool) {
 	for c := range b.Unit() {
-		if c.Cmd.Flags&cache.Write != 0 {
-			return nil
-		}
+		writes = writes || c.Cmd.Flags&cache.Write != 0
 		for i := range c.Keys {
-			if c.InZero(i) && c.Needs(i) {
+			if borrowsKey(c, i) {
 				loans = append(loans, cache.Loan{Key: &c.Keys[i]})
 			}
 		}
 	}
 	slices.SortFunc(loans, func(a, b cache.Loan) int { return compareLoan(a, b.Key.Bytes) })
-	return slices.CompactFunc(loans, func(a, b cache.Loan) bool { return compareLoan(a, b.Key.Bytes) == 0 })
+	return slices.CompactFunc(loans, func(a, b cache.Loan) bool { return compareLoan(a, b.Key.Bytes) == 0 }), writes
+}
+
+// borrowsKey reports whether a call may wait for its i-th key to be loaded. A write-through DEL does so for its reply.
+func borrowsKey(c *cache.Call, i int) bool {
+	return c.InZero(i) && (c.Needs(i) || c.Cmd.Has(cache.Deletes))
 }
 
 func compareLoan(l cache.Loan, key []byte) int { return bytes.Compare(l.Key.Bytes, key) }
 
-// borrower is a reader that waits for one key.
+// borrower is a client that waits for a key of its next call or transaction.
 type borrower struct {
 	*loadWait
 	loan  *cache.Loan
@@ -72,10 +77,12 @@ func (c *writeCounts) of(hash uint64) *uint32 { return &c[hash%uint64(len(c))] }
 // awaitKey makes a stalled batch wait for a key that it has asked for.
 func (ld *loader) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
 	w := origin.Waiter(wait)
-	at, reads := slices.BinarySearchFunc(b.Stall.Loans, key, compareLoan)
-	if reads {
+	at, needs := slices.BinarySearchFunc(b.Stall.Loans, key, compareLoan)
+	reads := needs && !b.Stall.Writes
+	if needs {
 		loan, valid := &b.Stall.Loans[at], func() bool { return true }
-		if len(b.Stall.Loans) > 1 || b.Whole { // the reader must not see half of an MSET or a transaction
+		// A reader must not see half of an MSET or a transaction, and a writer must not undo another write.
+		if len(b.Stall.Loans) > 1 || b.Whole || !reads {
 			count := ld.writes.of(loan.Key.Hash)
 			before := *count
 			valid = func() bool { return *count == before }
@@ -96,7 +103,7 @@ func lend(u *update, waiting []origin.Waiter) {
 	var value [][]byte
 	for _, w := range waiting {
 		w, ok := w.(*borrower)
-		if !ok || !w.last && (u.args != nil || !u.found.Exists) {
+		if !ok || w.stall.Writes || !w.last && (u.args != nil || !u.found.Exists) {
 			continue
 		}
 		if value == nil && u.found.Exists {
@@ -131,8 +138,13 @@ func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 // until the timeout would only put load on the database.
 func failSoon(waiting []origin.Waiter) {
 	for _, w := range waiting {
-		if writer, ok := w.(*loadWait); ok {
-			writer.failsSoon.Store(true)
+		switch w := w.(type) {
+		case *loadWait:
+			w.failsSoon.Store(true)
+		case *borrower:
+			if w.stall.Writes {
+				w.failsSoon.Store(true)
+			}
 		}
 	}
 }
@@ -151,6 +163,12 @@ type loadWait struct {
 
 	stall     *cache.Stall // the batch's Stall
 	failsSoon atomic.Bool  // see failSoon
+
+	// For results that must not be cached; see lendOnce.
+	batch   *cache.Batch
+	through bool                       // the next call or transaction writes through
+	sorts   bool                       // it may read origin keys through SORT's patterns
+	answer  atomic.Pointer[cache.Sent] // its outcome, if it must not run
 }
 
 // Last implements origin.LastWaiter.
@@ -161,6 +179,11 @@ func (w *loadWait) Done() {
 	if w.left.Add(-1) == 0 {
 		if w.failsSoon.Load() {
 			w.stall.Since = 0
+		}
+		if answer := w.answer.Load(); answer != nil {
+			for c := range w.batch.Unit() {
+				c.Sent, c.Reply = answer, cmp.Or(c.Reply, &w.batch.Reply)
+			}
 		}
 		w.engine.loadWaits.Add(-1)
 		w.done.Done()
@@ -224,6 +247,12 @@ func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 		e.loadWaits.Add(1)
 		w.stall, w.mayRetry = b.Stall, b.Waits < cache.MaxWaits-1
 		w.left.Store(int32(keys))
+		s := e.shards[owners[0]]
+		w.batch = b
+		w.through = s.loader.queues != nil && s.loader.newTxn(s.space, b.First, b.Whole).originID >= 0
+		for c := range b.Unit() {
+			w.sorts = w.sorts || s.space.SortsRows(c)
+		}
 	}
 	for _, o := range owners {
 		ld := e.shards[o].loader

@@ -78,6 +78,9 @@ func (s *Shard) NoteItems(items *cache.Items) {
 const (
 	LoadingClient = -1 // the call stores a value, or deletes a key that its origin does not have
 	SilentClient  = -2 // only the deadline of the value changes, so clients may keep their copies
+
+	// UncachedClient lends a value that must not be cached. Clients must drop their copies, but a WATCH stays valid.
+	UncachedClient = -3
 )
 
 // leads reports whether this node is the one that talks to a key's origin, because it is standalone or leads the shard.

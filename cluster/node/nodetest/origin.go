@@ -29,6 +29,9 @@ type Origin struct {
 	// Fault, unless it is nil, returns the delay and the error of a load. It does not concern checks.
 	Fault func(key string) (time.Duration, error)
 
+	// Once, unless it is nil, returns the value for each load, or nil for a missing key. It must not be cached.
+	Once func(key string) []byte
+
 	Notices
 	Noticed map[string]int // versions of rows that all later reads must see
 
@@ -80,6 +83,11 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 	read, back := o.w.upTo(o.Slow/2), o.w.upTo(o.Slow/2)
 	if o.Fault != nil {
 		read, fault = o.Fault(name)
+	}
+	if o.Once != nil && fault == nil {
+		value := o.Once(name)
+		o.w.host.After(read+back, func() { done(origin.Found{Exists: value != nil, Value: value, Once: true}, nil) })
+		return
 	}
 	o.w.host.After(read, func() {
 		text, ok := o.text(o.rows[name])

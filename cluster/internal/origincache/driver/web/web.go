@@ -148,15 +148,16 @@ func (o *webOrigin) load(key origin.Key, deadline time.Time) (found origin.Found
 		return found, err
 	}
 	defer o.finish(reply)
+	ttl, firm := freshness(reply.Header, time.Now())
 	if exists, err := outcome(reply); !exists {
 		discard(reply)
+		found.Once = err == nil && ttl < 0
 		return found, err
 	}
 	if found.Value, err = readValue(reply); err != nil {
 		return found, o.clientError(err)
 	}
-	found.Exists = true
-	found.TTL, found.Firm = freshness(reply.Header, time.Now())
+	found.Exists, found.TTL, found.Firm, found.Once = true, max(ttl, 0), firm, ttl < 0
 	return found, nil
 }
 

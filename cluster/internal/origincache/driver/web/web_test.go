@@ -49,6 +49,9 @@ func TestHTTPReplies(t *testing.T) { // origin:O14
 		case "/v1/cached":
 			w.Header().Set("Cache-Control", "public, max-age=60")
 			w.Header().Set("Age", "20")
+		case "/v1/notyet":
+			w.Header().Set("Cache-Control", "no-cache")
+			w.WriteHeader(http.StatusNotFound)
 		case "/v1/dynamic":
 			w.Header().Set("Cache-Control", "no-store")
 		}
@@ -71,7 +74,8 @@ func TestHTTPReplies(t *testing.T) { // origin:O14
 		{"price:.", origin.Found{Unasked: true}, ""},
 		{"price:missing", origin.Found{}, ""},
 		{"price:cached", exists("GET /v1/cached?x=cached Bearer t", 40*time.Second), ""},
-		{"price:dynamic", exists("GET /v1/dynamic?x=dynamic Bearer t", -1), ""},
+		{"price:dynamic", origin.Found{Exists: true, Value: []byte("GET /v1/dynamic?x=dynamic Bearer t"), Once: true}, ""},
+		{"price:notyet", origin.Found{Once: true}, ""},
 		{"price:moved", origin.Found{}, `the service replied "302 Found"`},
 		{"price:broken", origin.Found{}, `the service replied "500 Internal Server Error"`},
 		{"price:" + strings.Repeat("x", 1<<20), origin.Found{Unasked: true}, "refused: the key is too long for a URL"},
