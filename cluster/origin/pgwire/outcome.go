@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/origincache/driver/sqlrows"
 	"duva/cluster/origin"
 )
 
@@ -14,7 +13,6 @@ import (
 // marks to an integer. The mark then appears in the error message.
 const (
 	skippedMark  = "duva-skipped"  // a trigger or a policy left the row unchanged
-	pastMark     = "duva-past"     // the row has expired; see row.spares
 	conflictMark = "duva-conflict" // the write's precondition failed; see expectation
 )
 
@@ -33,15 +31,10 @@ func (r *row) deadlineCell() *cell {
 	return &r.cells[r.table.places[r.table.deadline]]
 }
 
-// spares reports whether the write leaves the expiration column unchanged only because that column was guessed from its
-// name, rather than set with the expires option. Such a write is refused if the row has expired: the row may be a
-// record that people want to keep, and no client could read the new value.
-func (r *row) spares() bool { return r.table.guessed && !r.keep && !r.deadlineCell().changes }
-
 // renews reports whether the write treats an expired row like a missing one, and resets the columns that it doesn't
 // set. Their contents belong to the key's previous value.
 func (r *row) renews() bool {
-	return r.table.deadline != "" && !r.keep && r.inserts() && (!r.table.guessed || r.deadlineCell().source == asExpiry)
+	return r.table.deadline != "" && !r.keep && r.inserts()
 }
 
 // expired returns the SQL condition that the row aliased t has expired.
@@ -52,11 +45,8 @@ func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= n
 // object stays cached as written, unless the row's expiration time may differ from the key's.
 func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
-	switch {
-	case r.hash, deadline != nil && deadline.source != notSent && deadline.source != asExpiry:
+	if r.hash || deadline != nil && deadline.source != notSent && deadline.source != asExpiry {
 		differs = "true"
-	case r.spares():
-		differs = "t." + quoteName(r.table.deadline) + " IS NOT NULL"
 	}
 	return " RETURNING " + differs + " AS differs"
 }
@@ -76,9 +66,6 @@ func (r *row) outcome(broken string, steps, same []string) string {
 	when := func(condition, result string) { sql += "\nWHEN " + condition + " THEN '" + result + "'" }
 	if broken != "" {
 		when(broken, conflictMark)
-	}
-	if r.spares() {
-		when("EXISTS ("+row+" AND "+t.expired()+")", pastMark)
 	}
 	for _, step := range steps {
 		sql += "\nWHEN EXISTS (TABLE " + step + ") THEN (SELECT differs::int::text FROM " + step + " LIMIT 1)"
@@ -114,8 +101,6 @@ func (t *table) marked(e *Error) error {
 		return origin.ErrConflict
 	case strings.Contains(e.Message, skippedMark):
 		return refuse("the table %s has not changed, because a trigger or a policy has skipped the row", t.name)
-	case strings.Contains(e.Message, pastMark):
-		return sqlrows.PastDeadline(t.deadline, t.name)
 	}
 	return nil
 }

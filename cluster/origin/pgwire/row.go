@@ -66,7 +66,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 		c, f := &r.cells[i], &t.fields[i]
 		column := sqlrows.Column{
 			Name: f.plain, Required: f.required, HasDefault: f.filled, Generated: f.generated,
-			Deadline: f.plain == t.deadline, Guessed: t.guessed,
+			Deadline: f.plain == t.deadline,
 		}
 		switch column.Effect(w, c.source != notSent) {
 		case sqlrows.Untouched:

@@ -113,7 +113,7 @@ func TestARevokedTokenLeavesAfterARestart(t *testing.T) {
 	s.SQL("CREATE TABLE t (id int PRIMARY KEY, role text, expires_at timestamptz)")
 	for _, log := range []string{"no", "yes"} {
 		s.SQL("INSERT INTO t VALUES (1, 'admin', now() + '30 days')")
-		args := append(originsOf(s, "t:* table t ttl 1s"), "--dir", t.TempDir(), "--appendonly", log)
+		args := append(originsOf(s, "t:* table t ttl 1s expires expires_at"), "--dir", t.TempDir(), "--appendonly", log)
 		p := startProcess(t, args...)
 		runRowSteps(t, s, p, []rowStep{{"GET|t:1", "admin"}, {"SAVE", "+OK"}})
 		p.Kill()

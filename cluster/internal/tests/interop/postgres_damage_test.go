@@ -86,32 +86,26 @@ func TestTheCacheHasTheRowsThatWritesLeave(t *testing.T) {
 	}
 }
 
-func TestOnlyALifetimeChangesAColumnThatTheLineDoesNotName(t *testing.T) {
+func TestOnlyTheExpiresOptionMakesAColumnALifetime(t *testing.T) {
 	t.Parallel()
 	s := pgtest.Start(t)
 	s.SQL(`CREATE TABLE coupons (code text PRIMARY KEY, pct int, expires_at timestamptz);
 		INSERT INTO coupons VALUES ('next', 10, '2100-01-01 00:00+00'), ('past', 20, '2001-01-01 00:00+00'), ('s', 1, '2001-01-01 00:00+00')`)
-	p := startProcess(t, originsOf(s, "c:* table coupons write through ttl 0", "h:* table coupons as hash write through", "n:* table coupons expires expires_at write through")...)
+	p := startProcess(t, originsOf(s, "c:* table coupons write through", "h:* table coupons as hash write through expires no", "n:* table coupons expires expires_at write through")...)
 	row := func(code string) string {
 		return "sql SELECT pct, extract(year FROM expires_at AT TIME ZONE 'UTC') FROM coupons WHERE code = '" + code + "'"
 	}
 	runRowSteps(t, s, p, []rowStep{
-		{`SET|c:next|{"code":"next","pct":10}`, "+OK"},
+		{`SET|c:next|{"pct":1}|EX|3600`, "add `expires expires_at`"},
 		{row("next"), "10|2100"},
-		{"HINCRBY|h:next|pct|1", ":11"},
-		{"HINCRBY|h:past|pct|1", "add `expires expires_at`"},
-		{`SET|c:past|{"pct":1}`, "add `expires expires_at`"},
-		{row("past"), "20|2001"},
-		{"HSET|h:past|expires_at|2100-01-01", ":1"},
-		{row("past"), "20|2100"},
-		{"HGET|h:past|pct", "20"},
+		{"HINCRBY|h:past|pct|1", ":21"},
+		{row("past"), "21|2001"},
 
-		{`SET|c:s|{"pct":2}|EX|3600`, "+OK"},
+		{`SET|n:s|{"pct":2}|EX|3600`, "+OK"},
 		{"sql SELECT pct, expires_at BETWEEN now() AND now() + '1 hour' FROM coupons WHERE code = 's'", "2|t"},
 		{`SET|n:s|{"pct":3}`, "+OK"},
 		{row("s"), "3|"},
 	})
-	assert.Regexp(t, `^:\d+`, p.ask("TTL", "c:next"), "the copy ends with its row")
 }
 
 func TestAWriteThatStoresNothingIsRefused(t *testing.T) { // origin:O5

@@ -263,28 +263,28 @@ func TestPostgresLoadsRows(t *testing.T) {
 		{config.Origin{Table: "none"}, keyOf("x"), `refused: relation "none" does not exist`},
 		{config.Origin{Table: "users; drop table users"}, keyOf("x"), "refused: invalid name syntax"},
 		{config.Origin{Table: "loose"}, keyOf("x"), "refused: the table loose has no primary key; use get instead of table"},
-		{config.Origin{Table: "sessions"}, keyOf("long"), `{"id":"long","data":"l"}`},
-		{config.Origin{Table: "sessions"}, keyOf("old"), "absent"},
+		{config.Origin{Table: "sessions", Expires: "expires_at"}, keyOf("long"), `{"id":"long","data":"l"}`},
+		{config.Origin{Table: "sessions", Expires: "expires_at"}, keyOf("old"), "absent"},
 		{config.Origin{Get: "SELECT name FROM users WHERE id = $1"}, keyOf("42"), "Ada"},
 		{config.Origin{Get: "SELECT name FROM users WHERE id = $1"}, keyOf("43"), "absent"}, // NULL
 		{config.Origin{Get: `SELECT v FROM "Odd name" WHERE a = $1 -- bytes`}, keyOf("x"), "\x00\xff"},
 		{config.Origin{Get: `SELECT a FROM "Odd name" WHERE a::bytea = $1;`}, keyOf("x"), "x"},
-		{config.Origin{Get: "SELECT id, data AS \"d'\"\"\", expires_at FROM sessions WHERE id = $1 -- all"}, keyOf("endless"), `{"id":"endless","d'\"":"e"}`},
-		{config.Origin{Get: "SELECT data, expires_at FROM sessions WHERE id = $1;"}, keyOf("infinite"), "i"},
+		{config.Origin{Get: "SELECT id, data AS \"d'\"\"\", expires_at FROM sessions WHERE id = $1 -- all", Expires: "expires_at"}, keyOf("endless"), `{"id":"endless","d'\"":"e"}`},
+		{config.Origin{Get: "SELECT data, expires_at FROM sessions WHERE id = $1;", Expires: "expires_at"}, keyOf("infinite"), "i"},
 		{config.Origin{Get: "SELECT json_agg(u ORDER BY id) FROM users u WHERE id > $1"}, keyOf("42"), `[{"id":43,"name":null,"email":"Zoë \"z\""}]`},
 		{config.Origin{Get: "SELECT name FROM users ORDER BY id"}, keyOf("x"), "Ada"}, // the first row counts
 		{config.Origin{Get: "SELECT name FROM users WHERE id = $2"}, keyOf("x"), "refused: could not determine data type of parameter $1"},
 		{config.Origin{Get: "SELECT $1 || $2"}, keyOf("x"), "refused: the query has 2 parameters, but the pattern has 1 stars"},
 		{config.Origin{Get: "SELEC"}, keyOf("x"), `refused: syntax error at or near "SELEC"`},
 		{config.Origin{Get: "SELECT 1; SELECT 2"}, keyOf("x"), "refused: cannot insert multiple commands into a prepared statement"},
-		{config.Origin{Get: "SELECT expires_at FROM sessions"}, keyOf("x"), "refused: the query returns no column with a value"},
+		{config.Origin{Get: "SELECT expires_at FROM sessions", Expires: "expires_at"}, keyOf("x"), "refused: the query returns no column with a value"},
 		{config.Origin{Get: ""}, keyOf("x"), "refused: the query returns no column with a value"},
 	} {
 		tt.line.URL = s.URL("")
 		got := loadAll(openOrigin(t, tt.line), tt.key)[0]
 		assert.Equal(t, tt.want, got.String(), "%+v %.50q", tt.line, tt.key.Stars)
 	}
-	o := openOrigin(t, config.Origin{URL: s.URL(""), Table: "sessions"})
+	o := openOrigin(t, config.Origin{URL: s.URL(""), Table: "sessions", Expires: "expires_at"})
 	for key, want := range map[string]time.Duration{"long": time.Hour, "endless": 0, "infinite": 0} {
 		assert.InDelta(t, want, loadAll(o, keyOf(key))[0].found.TTL, float64(time.Minute), key)
 	}

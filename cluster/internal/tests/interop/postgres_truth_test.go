@@ -104,7 +104,7 @@ func TestExpireSetsTheColumnThatTheLineNames(t *testing.T) {
 			s.SQL(`DROP TABLE IF EXISTS t; CREATE TABLE t (id text PRIMARY KEY, v text, expires_at timestamptz)`)
 			line := " table t write " + tt[0]
 			lines := originsOf(s, "h:* as hash expires expires_at"+line, "{j}:* expires expires_at"+line,
-				"g:* as hash"+line)
+				"g:* as hash expires no"+line)
 			p := startProcess(t, append(lines, "--dir", t.TempDir(), "--appendonly", tt[1])...)
 			const hours = "sql SELECT id, v, round(extract(epoch FROM expires_at - now()) / 3600) FROM t"
 			runRowSteps(t, s, p, []rowStep{

@@ -24,7 +24,7 @@ func TestWritesAreRowsBeforeTheirReplies(t *testing.T) { // origin:O5, origin:O1
 		CREATE TABLE counters (name text PRIMARY KEY, n bigint)`)
 	p := startProcess(t,
 		"--origin", "user:*", s.URL(""), "table", "users", "write", "through", "timeout", "1m",
-		"--origin", "session:*", s.URL(""), "table", "sessions", "as", "hash", "write", "through", "timeout", "1m",
+		"--origin", "session:*", s.URL(""), "table", "sessions", "expires", "expires_at", "as", "hash", "write", "through", "timeout", "1m",
 		"--origin", "n:*", s.URL(""), "get", "SELECT n FROM counters WHERE name = $1", "write", "through",
 		"timeout", "5s", // the test waits for it when the database is down
 		"set", "INSERT INTO counters VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET n = $2", "del", "DELETE FROM counters WHERE name = $1")

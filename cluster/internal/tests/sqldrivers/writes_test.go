@@ -4,6 +4,7 @@ package sqldrivers
 
 import (
 	"fmt"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/cluster/netio/porttest"
 )
 
 const allUsers = "SELECT id, coalesce(name, '-'), visits FROM users ORDER BY id"
@@ -108,10 +111,19 @@ func rowsExpire(t *testing.T, db *database) {
 	moment := db.dialect("timestamptz", "datetime(3)")
 	db.sql("CREATE TABLE tokens (id int PRIMARY KEY, n int, expires_at " + moment + `);
 		INSERT INTO tokens VALUES (1, 0, '2001-01-01'), (2, 0, '2100-01-01'), (3, 0, NULL)`)
+	unclear := db.line("auto:*", "table tokens write through")
+	unclearQuery := db.line("query:*", "get", "SELECT n, expires_at FROM tokens WHERE id = $1")
 	d := start(t, db.line("token:*", "table tokens expires expires_at write through"),
-		db.line("auto:*", "table tokens"))
+		unclear, unclearQuery, db.line("plain:*", "table tokens expires no"))
 	d.expect("MGET token:1 token:2 token:3", `(nil) {"id":2,"n":0} {"id":3,"n":0}`)
-	d.expect("GET auto:1", absent)
+	for _, command := range []string{"GET auto:1", "GET auto:2", "SET auto:2 {} EX 9", "DEL auto:2", "GET query:1"} {
+		d.expectMatch(command, "ORIGIN .*`expires no`")
+	}
+	d.expectMatch("GET plain:1", `"expires_at":"2001-01-01`)
+	args := slices.Concat([]string{"--check", "--dir", t.TempDir()}, unclear, unclearQuery)
+	report, err := exec.Command(porttest.Program(t), args...).CombinedOutput()
+	assert.Error(t, err)
+	assert.Regexp(t, `(?s)check failed.*auto:\*: the column expires_at.*query:\*: the column expires_at`, string(report))
 	d.expect("SET token:1 {} NX EXAT 4102444800", "OK")
 	d.expect("PERSIST token:2", "1")
 	d.expect("EXPIREAT token:3 4102444800", "1")

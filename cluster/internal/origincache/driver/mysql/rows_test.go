@@ -136,16 +136,17 @@ func rowsExpireAndAreRenewed(db *fixture) {
 	db.sql(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 7, expires_at datetime);
 INSERT t VALUES (1, 1, '2001-01-01')`)
 	db.open("*", "table t write through timeout 1m")
-	assert.False(db, db.load("1").Exists)
 	write := db.set("1", "{}")
 	_, err := db.store(0, write)
-	assert.ErrorContains(db, err, "past expires_at")
+	assert.ErrorContains(db, err, "`expires no`")
+	assert.True(db, origin.IsUnwritable(err), "write-behind must keep the write")
+	db.open("*", "table t write through timeout 1m expires expires_at")
+	assert.False(db, db.load("1").Exists)
 	write.TTL = 100 * time.Hour
 	db.mustStore(0, write)
 	found := db.load("1")
 	assert.Equal(db, `{"id":1,"n":7}`, string(found.Value))
 	assert.Equal(db, write.TTL, found.TTL.Round(time.Hour))
-	db.open("*", "table t write through timeout 1m expires expires_at")
 	db.mustStore(1, db.set("1", "{}"))
 	assert.Equal(db, origin.Found{Exists: true, Value: found.Value}, db.load("1"))
 }

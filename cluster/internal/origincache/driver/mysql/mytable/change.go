@@ -46,7 +46,7 @@ func (m *Mapping) changeOf(w *origin.Write, old row, now time.Time) (*change, er
 		if !known { // the column was just added
 			column = sqlrows.Column{Name: name, HasDefault: true}
 		}
-		column.Deadline, column.Guessed = i == old.deadline, m.settings.Expires == ""
+		column.Deadline = i == old.deadline
 		c.cells[i].Column = column
 	}
 	if w.Expects != nil && !c.isExpected(w.Expects) {
@@ -92,9 +92,6 @@ func (c *change) fill(now time.Time) (err error) {
 		default:
 			return refuse(fmt.Sprintf("the table %s has no column %.100q", c.table, name))
 		}
-	}
-	if c.old.left < 0 && c.sparesGuessedDeadline() {
-		return sqlrows.PastDeadline(c.cells[c.old.deadline].Name, c.table)
 	}
 	return nil
 }
@@ -160,19 +157,9 @@ func (c *change) inserts() bool {
 	return !deletes(c.write) && (!c.write.Partial || slices.ContainsFunc(c.cells, assigned))
 }
 
-// sparesGuessedDeadline reports whether the write leaves a guessed expiration column unchanged, although it doesn't ask
-// to keep the TTL. The column is guessed if the expires option is not set.
-func (c *change) sparesGuessedDeadline() bool {
-	d := c.old.deadline
-	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
-}
-
 // replacesExpired reports whether the row has expired and the write starts a new value, so that the columns it doesn't
-// assign must be reset to their defaults. A guessed expiration column only counts if the write sets a TTL.
-func (c *change) replacesExpired() bool {
-	d := c.old.deadline
-	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
-}
+// assign must be reset to their defaults.
+func (c *change) replacesExpired() bool { return c.old.left < 0 && !c.write.Keep && c.inserts() }
 
 // request returns the statement for the change, with empty SQL if nothing changes. It avoids ON DUPLICATE KEY UPDATE,
 // which could modify another row through a second unique index.
@@ -214,7 +201,7 @@ func (c *change) differs(stored row) bool {
 	}
 	for i, cell := range c.cells {
 		switch {
-		case cell.Deadline && (cell.effect == sqlrows.Assigned || c.sparesGuessedDeadline() && stored.left != 0):
+		case cell.Deadline && cell.effect == sqlrows.Assigned:
 			return true
 		case !cell.Deadline && cell.effect != sqlrows.Untouched && c.settable(i) && !same(cell.value, stored.values[i]):
 			return true

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"duva/cluster/internal/origincache/driver/mysql/mywire"
 	"duva/cluster/internal/origincache/driver/sqlrows"
@@ -69,6 +70,9 @@ func OfTable(run Session, settings *config.Origin, schema, name string) (*Mappin
 		return nil, cmp.Or(err, errUnexpected)
 	}
 	m.wildcards = empty.Columns[:len(key)]
+	if _, err := m.rowOf(empty, make([][]byte, len(key)), time.Time{}); err == errAmbiguousExpiry {
+		return nil, err
+	}
 	m.where = " WHERE " + m.compare(0, len(key), "=")
 	m.get += m.where
 	m.buildGets()

@@ -57,7 +57,9 @@ func TestARowIsAbsentFromItsDeadlineOn(t *testing.T) {
 	} {
 		result := resultOf("v,expires_at", "a,"+deadline)
 		result.Columns[1].Kind = mywire.DateTime
-		found, err := OfQuery(new(config.Origin), nil).Found(result, nil, newYear)
+		_, err := OfQuery(new(config.Origin), nil).Found(result, nil, newYear)
+		assert.ErrorContains(t, err, "`expires no`", "a column's name alone does not make it a TTL")
+		found, err := OfQuery(&config.Origin{Expires: "expires_at"}, nil).Found(result, nil, newYear)
 		require.NoError(t, err)
 		assert.Equal(t, want, found, deadline)
 	}
