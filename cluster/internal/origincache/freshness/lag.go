@@ -25,6 +25,7 @@ type Lag struct {
 	purged       time.Duration // when the last purge began
 
 	probing, pending, purging bool
+	purgedDown                bool // a purge has begun during the current outage
 }
 
 // NewLag returns a Lag for an origin that has no cached keys yet.
@@ -32,8 +33,8 @@ func NewLag(limit, now time.Duration) *Lag {
 	return &Lag{limit: limit, current: now, probed: now, purged: now}
 }
 
-// Step reports whether to start a probe or a purge now. down means that loads are failing. One purge is then enough,
-// because no new values enter the cache, and the stale option governs the old ones.
+// Step reports whether to start a probe or a purge now. down means that loads are failing. One purge per outage is
+// enough, because no new values enter the cache, and the stale option governs the old ones.
 func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
 	probe = !l.probing && (l.pending || now-l.probed >= probePeriod)
 	if probe {
@@ -42,9 +43,10 @@ func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
 			l.pending, l.pendingSince = true, now
 		}
 	}
-	purge = !l.purging && l.expires(max(l.current, l.purged), now) && !(down && l.purged > l.current)
+	l.purgedDown = l.purgedDown && down && l.purged > l.current
+	purge = !l.purging && l.expires(max(l.current, l.purged), now) && !l.purgedDown
 	if purge {
-		l.purging, l.purged = true, now
+		l.purging, l.purged, l.purgedDown = true, now, down
 	}
 	return probe, purge
 }
