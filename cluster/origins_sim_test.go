@@ -19,7 +19,7 @@ import (
 
 func TestFirmDeadlinesSurviveARestart(t *testing.T) { // origin:O12
 	for _, save := range []string{"SAVE", "PING", "BGREWRITEAOF"} { // a dump, the log, and its snapshot
-		o := nodetest.Options{Seeds: 1, Settings: []string{"--origin *row:* http://simulated/$1/$2 ttl 60s"}}
+		o := nodetest.Options{Seeds: 1, Settings: []string{"--origin *row:* http://simulated/$1/$2 ttl 60s stale 1h"}}
 		if save != "SAVE" {
 			o.Settings, o.Node = append(o.Settings, "--appendonly", "yes", "--fsync", "always"), withLog(t, 1<<20)
 		}
@@ -82,7 +82,7 @@ func TestWriteBehindRefusesWhatItsOriginCannotStore(t *testing.T) { // origin:O9
 
 func TestOnlyTheExpireOfAClientIsWrittenBehind(t *testing.T) { // origin:O6
 	settings := slices.Clone(behind)
-	settings[len(settings)-1] += " expires ends ttl 10s"
+	settings[len(settings)-1] += " expires ends ttl 10s stale 1h"
 	o := nodetest.Options{Settings: settings, Seeds: 1, Node: withLog(t, 1<<20)}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		w.Origin.Values["row:a"] = "1"

@@ -149,7 +149,7 @@ func TestAPasswordInThePlaceOfAHostOrUserIsNotShown(t *testing.T) {
 
 func TestARedisOriginWarnsOnlyOfParametersWithoutAnEffect(t *testing.T) {
 	for url, want := range map[string]int{
-		"redis://h?cacert=f": 1, "rediss://h?cacert=f&password=p": 1, "rediss://h?cacert=f&cert=c&key=k": 0,
+		"redis://h?protocol=3": 1, "rediss://h?cacert=f&pool_size=1": 1, "rediss://h?cacert=f&cert=c&key=k": 0,
 	} {
 		assert.Len(t, load(t, "--origin", "*", url).Warnings, want, url)
 	}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,12 +12,17 @@ import (
 
 // translateURLs converts the origin's URLs from the formats of other libraries, and returns any problems.
 func (o *Origin) translateURLs() (problems []string) {
+	var err error
+	if o.redis, err = ParseRedisURL(o.URL); err != nil {
+		problems = append(problems, err.Error())
+	}
+	o.URL, o.urlWarnings = o.redis.Text, o.redis.Warnings()
+	o.PublicSchema = pgurl.AsksForPublic(o.URL)
 	for _, u := range []*string{&o.URL, &o.FollowURL} {
-		o.urlWarnings = append(o.urlWarnings, URLWarnings(*u)...)
-		if strings.HasPrefix(*u, "valkey://") || strings.HasPrefix(*u, "valkeys://") {
-			*u = "redis" + strings.TrimPrefix(*u, "valkey")
+		for _, name := range pgurl.Unused(*u) {
+			const advice = "remove it; the options connections and timeout set the pool and the time limit"
+			o.urlWarnings = append(o.urlWarnings, fmt.Sprintf(unusedParameter, name, advice))
 		}
-		var err error
 		if *u, err = pgurl.Translate(*u); err != nil {
 			problems = append(problems, err.Error())
 		}
@@ -35,61 +39,41 @@ var (
 		`(?:#|--\s)[^\n]*|[\w$]+`)
 )
 
+// hardToTokenize matches the syntax that these patterns would misread: a tagged dollar quote, a nested comment, or a
+// comment that MySQL executes.
+var hardToTokenize = regexp.MustCompile(`\$[A-Za-z_]\w*\$|/\*[^*]*/\*|/\*M?!`)
+
 // parameterName matches a name=value pair whose name is safe to show. Anything else may be part of a password.
 var parameterName = regexp.MustCompile(`^[\w.-]{1,40}=[^@]*$`)
 
-// URLWarnings returns a warning for each parameter that has no effect in a Redis or SQL database URL.
-func URLWarnings(address string) (warnings []string) {
-	const format = "the parameter %s of the URL has no effect: %s"
-	for _, name := range pgurl.Unused(address) {
-		const advice = "remove it; the options connections and timeout set the pool and the time limit"
-		warnings = append(warnings, fmt.Sprintf(format, name, advice))
-	}
-	u, err := url.Parse(address)
-	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) {
-		return warnings
-	}
-	var used []string
-	if u.Scheme == "rediss" || u.Scheme == "valkeys" {
-		used = []string{"cacert", "cert", "insecure"}
-		if u.Query().Get("cert") != "" {
-			used = append(used, "key")
-		}
-	}
-	for pair := range strings.SplitSeq(u.RawQuery, "&") {
-		name, _, _ := strings.Cut(pair, "=")
-		// u.Query drops a malformed pair, which therefore has no effect even if its name is valid.
-		if pair == "" || slices.Contains(used, name) && u.Query().Has(name) {
-			continue
-		}
-		if !parameterName.MatchString(pair) {
-			name = "(hidden)"
-		}
-		const advice = "write redis://user:password@host:port/database, or for TLS rediss:// with cacert, cert and key"
-		warnings = append(warnings, fmt.Sprintf(format, name, advice))
-	}
-	return warnings
-}
+const unusedParameter = "the parameter %s of the URL has no effect: %s"
 
-// warnOfOrigins warns about origins that are valid but cannot do what their author intended.
+// warnOfOrigins warns about URL parameters without an effect, and notes the changes that affect each origin.
 func (l *loader) warnOfOrigins() {
 	for i := range l.config.Origins {
 		o := &l.config.Origins[i]
 		for _, warning := range o.urlWarnings {
 			l.warn("origin %s: %s", o.Pattern, warning)
 		}
-		wildcards := strings.Count(o.Pattern, "*")
-		// Each statement takes one parameter per wildcard. The set statement also takes a value and a deadline.
-		for _, s := range []struct {
-			option, sql string
-			parameters  int
-		}{{"get", o.Get, wildcards}, {"set", o.Set, wildcards + 2}, {"del", o.Del, wildcards}} {
-			if p := o.quotedParameter(s.sql, s.parameters); p != "" {
-				l.warn("origin %s: %s does not use its parameter %s, which appears only in quotes or a comment: write "+
-					"name = %[3]s, not name = '%[3]s'", o.Pattern, s.option, p)
-			}
+		l.config.noteOriginChanges(o)
+	}
+}
+
+// checkQuotes returns a problem for each statement that has a required parameter only in quotes or a comment. Such a
+// statement would read or write the same row for every key.
+func (o *Origin) checkQuotes() (problems []string) {
+	wildcards := strings.Count(o.Pattern, "*")
+	// Each statement takes one parameter per wildcard. The set statement also takes a value.
+	for _, s := range []struct {
+		option, sql string
+		parameters  int
+	}{{"get", o.Get, wildcards}, {"set", o.Set, wildcards + 1}, {"del", o.Del, wildcards}} {
+		if p := o.quotedParameter(s.sql, s.parameters); p != "" {
+			problems = append(problems, fmt.Sprintf("%s does not use its parameter %s, which appears only in quotes "+
+				"or a comment: write name = %[2]s, not name = '%[2]s'", s.option, p))
 		}
 	}
+	return problems
 }
 
 // quotedParameter returns the first parameter that appears in sql only inside quotes or comments, or "".
@@ -97,6 +81,9 @@ func (o *Origin) quotedParameter(sql string, parameters int) string {
 	token := postgresToken
 	if strings.HasPrefix(strings.ToLower(o.URL), "mysql") {
 		token = mysqlToken
+	}
+	if hardToTokenize.MatchString(sql) {
+		return ""
 	}
 	words := token.FindAllString(sql, -1)
 	for n := range parameters {

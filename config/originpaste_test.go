@@ -58,19 +58,24 @@ func FuzzWrappedOrigin(f *testing.F) {
 	})
 }
 
-func TestAQuotedParameterGetsAWarning(t *testing.T) {
+func TestAQuotedParameterIsRefused(t *testing.T) {
 	for _, tt := range []struct {
 		scheme, condition string
-		warns             bool
+		refused           bool
 	}{
 		{"postgres", "a = '$1'", true}, {"postgres", "a LIKE '%$1%'", true}, {"postgres", "true -- $1", true},
 		{"mysql", `a = "$1"`, true}, {"mysql", `a = 'it\'s $1'`, true},
 		{"postgres", `b = '\' AND a = $1::int AND c = '$1'`, false}, {"postgres", "a #>> '{b}' = $1", false},
-		{"mysql", `b = '\'' AND a=$1 AND c = ''`, false},
+		{"mysql", `b = '\'' AND a=$1 AND c = ''`, false}, {"postgres", "b = $q$it's$q$ AND a = $1 AND c = ''", false},
+		{"mysql", "true /*!80000 AND a = $1 */", false},
 	} {
-		c := load(t, "--origin", "p:*", tt.scheme+"://app@db/shop", "get", "SELECT 1 FROM t WHERE "+tt.condition)
-		warned := strings.Contains(strings.Join(c.Warnings, "\n"), "origin p:*: get does not use its parameter $1")
-		assert.Equal(t, tt.warns, warned, tt.condition)
+		_, err := Load([]string{"--origin", "p:*", tt.scheme + "://app@db/shop", "get",
+			"SELECT 1 FROM t WHERE " + tt.condition}, nil, nil)
+		if tt.refused {
+			assert.ErrorContains(t, err, "get does not use its parameter $1", tt.condition)
+		} else {
+			assert.NoError(t, err, tt.condition)
+		}
 	}
 }
 
@@ -84,17 +89,14 @@ func TestPastedURLsWorkAndHideTheirPasswords(t *testing.T) {
 	valkey := load(t, "--origin", "*", "valkeys://old").Origins[0]
 	assert.Equal(t, "rediss://old", valkey.URL)
 	assert.True(t, valkey.KeepsLifetimes())
-	assert.Contains(t, strings.Join(load(t, "--origin", "*", "redis://old?ssl=true").Warnings, "\n"), "rediss://")
 }
 
 func TestEachUnusedParameterOfAURLGetsAWarning(t *testing.T) {
 	for address, want := range map[string]string{
-		"redis://old?db=1":                                   "db",
+		"redis://old?db=1":                                   "",
 		"valkey://old/2?protocol=3&socket_timeout=5":         "protocol socket_timeout",
-		"redis://old?cacert=ca.pem&password=s3cret":          "cacert password",
 		"rediss://old?cacert=a&cert=b&key=c&insecure":        "",
-		"rediss://old?key=c&CACERT=a&ssl_cert_reqs=none":     "key CACERT ssl_cert_reqs",
-		"redis://old?s3cret":                                 "(hidden)",
+		"rediss://old?ssl_cert_reqs=none":                    "ssl_cert_reqs",
 		"postgres://db/shop?sslmode=require&schema=shop":     "",
 		"postgres://db/shop?pool=5&connection_limit=1":       "pool connection_limit",
 		"postgres://db/shop?tcp_user_timeout=5":              "tcp_user_timeout",

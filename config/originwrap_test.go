@@ -41,7 +41,7 @@ func TestAWrappedWriteBehindIsNeverDropped(t *testing.T) {
 	assert.ErrorContains(t, c.CheckWithoutLog(), needsLog)
 	assert.Contains(t, strings.Join(c.Notes, "\n"), "write behind below origin user:*")
 
-	c = loadText(t, usersOrigin+"\n write behind\nappendonly yes")
+	c = loadText(t, usersOrigin+"\n write behind stale 1h\nappendonly yes")
 	require.NoError(t, c.CheckWithoutLog())
 	assert.Empty(t, c.Notes)
 }

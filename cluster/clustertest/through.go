@@ -16,7 +16,7 @@ type through struct {
 	setting string
 }
 
-const throughSetting = "--origin now:* postgres://simulated/db table t write through ttl 1h timeout 500ms"
+const throughSetting = "--origin now:* postgres://simulated/db table t write through ttl 1h stale 1h timeout 500ms"
 
 func newThrough(w *World) *through {
 	db := newBehind(w)

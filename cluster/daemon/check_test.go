@@ -128,7 +128,7 @@ func TestCheckTriesEachOriginOnce(t *testing.T) {
 		"--origin", "closed:*:*", service.URL+"/closed/$1/$2", "--origin", "down:*", "redis://:s3cret@"+down)
 	assert.Contains(t, out, `warning: origin closed:*:* cannot load the key closed:0:0: the service replied "401`)
 	assert.Contains(t, out, "warning: origin down:* cannot load the key down:0: ")
-	assert.NotContains(t, out, "open:*")
+	assert.NotContains(t, out, "warning: origin open:*")
 	assert.NotContains(t, out, "s3cret")
 	assert.Contains(t, out, "the settings are valid", "a server starts while its origins are down")
 	assert.EqualValues(t, 2, requests.Load())

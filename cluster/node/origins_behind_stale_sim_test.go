@@ -13,7 +13,7 @@ import (
 func TestOriginStaleCoversWritesThatTheOriginHasStored(t *testing.T) {
 	const table, redis = "postgres://simulated/db table rows", "redis://simulated"
 	for _, line := range []string{table + " ttl 0", table + " ttl 1h", redis, redis + " ttl 1h"} {
-		settings := []string{"--appendonly", "yes", "--origin row:* " + line + " write behind"}
+		settings := []string{"--appendonly", "yes", "--origin row:* " + line + " write behind stale 1h"}
 		o := nodetest.Options{Settings: settings, Seeds: 1, Node: withSlowLog}
 		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 			c := w.Direct()

@@ -97,7 +97,7 @@ func TestSyncCoversAChangeJustAfterAWriteBehind(t *testing.T) {
 }
 
 func TestLagLimitsTheAgeOfValuesAndMisses(t *testing.T) { // origin:O20
-	inEachMode(t, followsLog("verify 0"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, followsLog("verify 0 stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		require.Equal(t, "nil", do("GET row:a"))
 		w.RunFor(10 * time.Second)
 		require.Equal(t, "nil", do("GET row:a"))

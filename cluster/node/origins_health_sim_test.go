@@ -92,7 +92,7 @@ func TestTheKeysOfAnIdleOriginOutliveIt(t *testing.T) { // origin:O12
 }
 
 func TestAHashThatWasWrittenBehindOutlivesItsOrigin(t *testing.T) { // origin:O12
-	inEachMode(t, writesBehind("ttl 10s"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, writesBehind("ttl 10s stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		for range 2 {
 			do("HINCRBY row:1 a 1")
 			require.Equal(t, ":0", do("ORIGIN WAIT 1000"))
@@ -104,7 +104,7 @@ func TestAHashThatWasWrittenBehindOutlivesItsOrigin(t *testing.T) { // origin:O1
 }
 
 func TestAStaleCopyEndsWithItsRow(t *testing.T) {
-	inEachMode(t, withOrigin("ttl 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, withOrigin("ttl 1h stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Change("row:a")
 		do("GET row:a")
 		for range 6 { // the seventh version deletes the row
@@ -163,7 +163,7 @@ func TestCommandsForHashesTellTheOriginTheirFields(t *testing.T) {
 
 // Older releases know neither the command spare nor partial writes in a snapshot.
 func TestAClusterBelowLevel4KeepsItsEntriesAndBacklogs(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Seeds: 1, Node: clusterOnLevel(3), Settings: writesBehind("ttl 10s")}, func(t *testing.T, w *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Seeds: 1, Node: clusterOnLevel(3), Settings: writesBehind("ttl 10s stale 1h")}, func(t *testing.T, w *nodetest.World) {
 		waitForLog(w)
 		assert.Equal(t, []string{":1", ":0"}, w.PingPong(words("HSET row:1 a 1"), words("ORIGIN WAIT 1000")).Wait())
 		assert.Empty(t, w.Origin.Partial)

@@ -20,7 +20,7 @@ func reconnect(w *nodetest.World) {
 }
 
 func TestALockedTableRevivesNoInvalidatedValue(t *testing.T) {
-	inEachMode(t, followsLog("verify 0"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, followsLog("verify 0 stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Tamper("row:a")
 		require.Equal(t, `"v1"`, do("GET row:a"))
 		w.Origin.Tamper("row:a")
@@ -38,7 +38,7 @@ func TestALockedTableRevivesNoInvalidatedValue(t *testing.T) {
 }
 
 func TestOneSlowLoadIsNoOutage(t *testing.T) {
-	inEachMode(t, withOrigin("ttl 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, withOrigin("ttl 1h stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Tamper("row:a")
 		require.Equal(t, `"v1":1`, do("GET row:a")+do("ORIGIN STALE *"))
 		w.Origin.Fault = func(string) (time.Duration, error) { return time.Second, assert.AnError }
@@ -50,7 +50,7 @@ func TestOneSlowLoadIsNoOutage(t *testing.T) {
 }
 
 func TestAnExpiredValueIsServedWhileOnlyTheNoticesWork(t *testing.T) {
-	line := "--origin row:* postgres://simulated/db table t follow log ttl 4s"
+	line := "--origin row:* postgres://simulated/db table t follow log ttl 4s stale 1h"
 	inEachMode(t, []string{line}, func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Tamper("row:a")
 		w.Origin.Tamper("row:b")

@@ -30,7 +30,7 @@ func TestACommandThatKeepsAValueLeavesItACopy(t *testing.T) {
 }
 
 func TestARowThatExpiresLaterLeavesAfterTheTTL(t *testing.T) {
-	settings := withWrites("ttl 10s expires ends")
+	settings := withWrites("ttl 10s stale 1h expires ends")
 	inEachMode(t, settings, func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Values["row:a"], w.Origin.Lifetimes = "1", map[string]time.Duration{"row:a": time.Hour}
 		assert.Equal(t, `"1" :3600 :0`, inOnePipeline(w, "GET row:a; TTL row:a; EXPIRE row:a 60 GT"))
@@ -52,7 +52,7 @@ func TestARowThatExpiresLaterLeavesAfterTheTTL(t *testing.T) {
 }
 
 func TestAStaleCopyEndsWithTheOutage(t *testing.T) {
-	inEachMode(t, withWrites("ttl 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+	inEachMode(t, withWrites("ttl 1h stale 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		const read = "GET row:changed; GET row:deleted"
 		for _, outage := range []time.Duration{0, 3 * time.Second, 12 * time.Second} {
 			inOnePipeline(w, "SET row:changed old; SET row:deleted old; ORIGIN STALE row:*")

@@ -428,7 +428,7 @@ func TestTheOriginGetsFewWritesWhileTheDiskIsFull(t *testing.T) { // origin:O5
 }
 
 func TestADumpDoesNotHideLaterWrites(t *testing.T) { // origin:O5
-	nodetest.Run(t, nodetest.Options{Seeds: 10, Settings: withWrites("ttl 1h")}, func(t *testing.T, w *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Seeds: 10, Settings: withWrites("ttl 1h stale 1h")}, func(t *testing.T, w *nodetest.World) {
 		c := w.Direct()
 		for _, command := range [][]string{{"SET", "row:a", "1"}, {"SET", "row:b", "1"}, {"SET", "other", "1"}, {"SAVE"}, {"INCR", "row:a"}, {"INCR", "other"}} {
 			c.Do(command...)

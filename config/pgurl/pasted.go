@@ -62,6 +62,21 @@ func Unused(text string) (names []string) {
 	return names
 }
 
+// AsksForPublic reports whether a PostgreSQL URL selects the schema public, which Translate omits.
+func AsksForPublic(text string) bool {
+	scheme, rest, _ := strings.Cut(text, "://")
+	match := pastedScheme.FindStringSubmatch(scheme)
+	if match == nil || match[2] == "" {
+		return false
+	}
+	t := translation{postgres: true, values: map[string]string{}}
+	_, query, _ := strings.Cut(rest, "?")
+	for pair := range strings.SplitSeq(query, "&") {
+		_ = t.add(pair) // Translate reports the error
+	}
+	return strings.Trim(t.searchPath, `"`) == "public"
+}
+
 // isNative reports whether ParseMySQL accepts the URL, or Parse would with suitable environment variables.
 func isNative(text string) bool {
 	strictest := map[string]string{"sslmode": "verify-full"} // a default that conflicts with no other parameter

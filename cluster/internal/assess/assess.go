@@ -39,7 +39,8 @@ var usualSchedule = schedule{
 // Run assesses an RDB file, or the server at a URL or address, and prints the report. password is used if the URL has
 // none. If stderr is a terminal, Run shows its progress there.
 func Run(target, password string, stdout, stderr io.Writer) error {
-	for _, warning := range config.URLWarnings(target) {
+	parsed, _ := config.ParseRedisURL(target) // parseURL reports the error
+	for _, warning := range parsed.Warnings() {
 		fmt.Fprintln(stderr, "warning:", warning)
 	}
 	p := newProgress(stderr)

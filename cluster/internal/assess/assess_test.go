@@ -226,6 +226,10 @@ func TestTheReportKeepsOrNamesTheSettingsThatApplicationsNotice(t *testing.T) {
 func TestAnUnusedParameterOfTheURLGetsAWarning(t *testing.T) {
 	address, _ := startDuva(t)
 	var warnings strings.Builder
-	require.NoError(t, Run("redis://"+address+"?ssl=true", "", new(strings.Builder), &warnings))
-	assert.Contains(t, warnings.String(), "the parameter ssl of the URL has no effect")
+	require.NoError(t, Run("redis://"+address+"?protocol=3&db=1", "", new(strings.Builder), &warnings))
+	assert.Contains(t, warnings.String(), "the parameter protocol of the URL has no effect")
+	assert.Error(t, Run("redis://"+address+"?password=a", "", new(strings.Builder), &warnings))
+	u, err := parseURL("redis://" + address + "?ssl=true")
+	require.NoError(t, err)
+	assert.Equal(t, "rediss", u.Scheme)
 }

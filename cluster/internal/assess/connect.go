@@ -16,6 +16,7 @@ import (
 
 	"duva/cluster/internal/assess/estimate"
 	"duva/cluster/internal/outbound"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -35,19 +36,19 @@ type server struct {
 
 // parseURL parses and validates a URL. Its errors never quote the URL, which may contain a password.
 func parseURL(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
+	parsed, parametersErr := config.ParseRedisURL(text)
+	u, err := url.Parse(parsed.Text)
 	// An unescaped slash or similar in a password ends the host early, so later errors would reveal part of the
 	// password.
 	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") || strings.Contains(u.Host, "=") {
 		return nil, errors.New("invalid URL; use the form redis://user@host:6379, and pass a password that has " +
 			"special characters with --requirepass-file")
 	}
-	u.Scheme = strings.Replace(u.Scheme, "valkey", "redis", 1)
 	if u.Scheme != "redis" && u.Scheme != "rediss" {
 		return nil, errors.New("the URL must start with redis://, or rediss:// for TLS")
 	}
-	if u.Scheme == "redis" && (u.Query().Has("cacert") || u.Query().Has("cert")) {
-		return nil, errors.New("the URL specifies a certificate, so it must start with rediss://")
+	if parametersErr != nil {
+		return nil, parametersErr
 	}
 	u.Path = "" // assess all databases, because used_memory covers them all
 	return u, nil

@@ -55,7 +55,7 @@ func (a *originActor) checkGap() time.Duration {
 func (a *originActor) scheduleProbe() {
 	_, down := a.breaker.Down()
 	_, checks := a.port.(origin.Checker)
-	if !a.probing && (down || checks && a.cfg.Stale > 0) && !a.engine.sys.Stopped() && !a.removed.Load() {
+	if !a.probing && (down || checks && !a.cfg.Unchecked) && !a.engine.sys.Stopped() && !a.removed.Load() {
 		a.probing = true
 		actor.After(a.engine.sys, origin.ProbeEvery, a.ref, originMessage(probeAgain{}))
 	}
@@ -91,11 +91,11 @@ func (a *originActor) probe(key origin.Key) {
 }
 
 // check sends a health check if the origin has keys in the cache, and either has been idle for a while or may be
-// failing. It does nothing if the driver has no health check, or if stale values may not be served.
+// failing. It does nothing if the driver has no health check, or if the configuration turns checks off.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.lastEnded > a.checkGap()-origin.ProbeEvery
-	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() {
+	if !ok || a.cfg.Unchecked || a.cachedUntil.Load() < a.engine.now() {
 		return
 	}
 	if a.checks >= maxChecks || !idle && !a.suspect {

@@ -240,6 +240,9 @@ func (s *Shard) serveStale(u *update, now cache.Millis) {
 // Without such reports, any copy may be served, unless the load timed out and nothing else points to an outage, as
 // happens with a locked table.
 func (a *originActor) mayServeStale(end cache.Millis, slow bool) bool {
+	if a.cfg.Stale == 0 { // the copy may date from another configuration
+		return false
+	}
 	since := a.failingSince.Load()
 	if a.notifies() {
 		return end == a.staleUntil() && a.fresh.invalidatedAt.Load() < since

@@ -53,7 +53,7 @@ func source(o *driver.Origin) pgwire.Source {
 		Table: s.Table, Get: s.Get, Set: s.Set, Del: s.Del, As: s.As, Expires: s.Expires,
 		Stars: strings.Count(s.Pattern, "*"), Name: name,
 		Columns: strings.Join(s.Columns, ","), Rows: s.Rows,
-		Canonical: canonical,
+		Canonical: canonical, Public: s.PublicSchema,
 	}
 }
 
