@@ -30,7 +30,8 @@
 //	memory            store.go; store_limits.go; keeper.go; value_reuse.go; stats.go counts it; memory.go is MEMORY
 //	                  USAGE; growth.go estimates a write; growth_limit.go measures it against the bound of its entry,
 //	                  growth_script.go has the budget of a script, growth_usage.go counts for it, and growth_net.go
-//	                  subtracts what writes remove; growth_frozen.go has the budgets of earlier levels
+//	                  subtracts what writes remove; growth_frozen.go has the budgets of earlier levels;
+//	                  growth_events.go limits a script's messages and keyspace events
 //	compression       compress.go has the records; compress_decode.go; compress_blocks.go and compress_leaves.go
 //	                  for large containers; compress_warm.go and compress_edits.go for values in repeated use;
 //	                  compress_index.go; compress_sweep.go; compress_train.go; compress_survey.go; reply_packed.go;

@@ -38,7 +38,7 @@
 //	pub/sub           pubsub.go; channels.go has the subscribers; pubsub_order.go has the messages of
 //	                  transactions, scripts and forwarded commands; pubsub_cluster.go reaches other nodes, and
 //	                  disconnects after a gap; events.go has keyspace notifications, events_home.go those of the home;
-//	                  pubsub_redisson.go steers Redisson away from shard channels
+//	                  events_lost.go handles discarded events; pubsub_redisson.go steers Redisson away from shard channels
 //	users             users.go; aclcommands.go; aclfile.go; admit.go has protected mode; guesses.go logs wrong
 //	                  passwords; auditlog.go
 //	settings          settings.go has CONFIG, and the settings that replicated nodes share; nextstart.go finds
