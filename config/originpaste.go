@@ -34,14 +34,13 @@ func (o *Origin) translateURLs() (problems []string) {
 // parameter.
 var (
 	postgresToken = regexp.MustCompile(
-		`(?s)[eE]'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|\$\$.*?\$\$|/\*.*?\*/|--[^\n]*|[\w$]+`)
+		`(?s)[eE]'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|\$\$.*?\$\$|/\*.*?\*/|--[^\r\n]*|[\w$]+`)
 	mysqlToken = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|/\*.*?\*/|` +
-		`(?:#|--\s)[^\n]*|[\w$]+`)
+		`(?:#|--[^\S\n])[^\n]*|[\w$]+`)
 )
 
-// hardToTokenize matches the syntax that these patterns would misread: a tagged dollar quote, a nested comment, or a
-// comment that MySQL executes.
-var hardToTokenize = regexp.MustCompile(`\$[A-Za-z_]\w*\$|/\*[^*]*/\*|/\*M?!`)
+// hardToTokenize matches the syntax that these patterns would misread: a tagged dollar quote or a nested comment.
+var hardToTokenize = regexp.MustCompile(`\$[A-Za-z_]\w*\$|/\*[^*]*/\*`)
 
 // parameterName matches a name=value pair whose name is safe to show. Anything else may be part of a password.
 var parameterName = regexp.MustCompile(`^[\w.-]{1,40}=[^@]*$`)
@@ -87,7 +86,9 @@ func (o *Origin) quotedParameter(sql string, parameters int) string {
 	}
 	words := token.FindAllString(sql, -1)
 	for n := range parameters {
-		if p := "$" + strconv.Itoa(n+1); strings.Contains(sql, p) && !slices.Contains(words, p) {
+		p := "$" + strconv.Itoa(n+1)
+		used := func(word string) bool { return strings.HasPrefix(word, p) } // PostgreSQL 14 accepts $1AND
+		if strings.Contains(sql, p) && !slices.ContainsFunc(words, used) {
 			return p
 		}
 	}

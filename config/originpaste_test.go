@@ -67,7 +67,7 @@ func TestAQuotedParameterIsRefused(t *testing.T) {
 		{"mysql", `a = "$1"`, true}, {"mysql", `a = 'it\'s $1'`, true},
 		{"postgres", `b = '\' AND a = $1::int AND c = '$1'`, false}, {"postgres", "a #>> '{b}' = $1", false},
 		{"mysql", `b = '\'' AND a=$1 AND c = ''`, false}, {"postgres", "b = $q$it's$q$ AND a = $1 AND c = ''", false},
-		{"mysql", "true /*!80000 AND a = $1 */", false},
+		{"mysql", "true\n--\nAND a = $1", false}, {"postgres", "true -- all\rAND a = $1AND true", false},
 	} {
 		_, err := Load([]string{"--origin", "p:*", tt.scheme + "://app@db/shop", "get",
 			"SELECT 1 FROM t WHERE " + tt.condition}, nil, nil)
