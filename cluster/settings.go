@@ -21,6 +21,8 @@ import (
 type sharedSettings struct {
 	view    *settings.Node // created lazily by values
 	settled bool           // this node has no changes left to store in the meta group
+
+	strictest strictestPolicy
 }
 
 // values returns this node's and the cluster's setting values, initializing them from the startup configuration if
@@ -50,9 +52,12 @@ func (s *sharedSettings) show(m *Member, done func()) {
 
 // learn applies the values stored by the cluster.
 func (s *sharedSettings) learn(m *Member, stored []topology.Text) {
-	s.settled = false
-	s.values(m).Learn(stored)
-	s.show(m, func() {})
+	changed := s.values(m).Learn(stored)
+	m.actor.limitEviction()
+	if changed {
+		s.settled = false
+		s.show(m, func() {})
+	}
 }
 
 // leave reverts to the values that this node started with.
@@ -60,6 +65,7 @@ func (s *sharedSettings) leave(m *Member) {
 	if s.view != nil {
 		s.view = nil
 		s.show(m, func() {})
+		m.actor.limitEviction()
 	}
 }
 
@@ -181,6 +187,8 @@ func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 // compareSettings periodically sends this node's settings to the other members, and compares them with theirs. It runs
 // in every kind of cluster.
 func (a *memberActor) compareSettings() {
+	a.sharePolicy()
+	a.storePolicies()
 	if !a.neighbours.ComparisonDue(a.now()) {
 		return
 	}
@@ -190,16 +198,29 @@ func (a *memberActor) compareSettings() {
 	}
 	own := settings.Compared(a.m.Node.Config())
 	c := a.neighbours.CompareSettings(a.known(), settings.Parse(own), stored)
-	if a.m.self.Load().Level >= level.ComparedSettings {
-		for _, to := range c.Receivers {
-			a.m.links.Send(to, peer.Settings, []byte(own))
-		}
-	}
-	a.m.differences.Store(&c.Differences)
+	a.sendSettings(c.Receivers)
+	a.m.differences.Store(new(a.withStrictestPolicy(c.Differences)))
 }
 
-// hearSettings handles a frame sent by compareSettings.
+// sendSettings sends this node's settings to other members.
+func (a *memberActor) sendSettings(receivers []raft.NodeID) {
+	if len(receivers) == 0 || a.m.self.Load().Level < level.ComparedSettings {
+		return
+	}
+	own := []byte(settings.Compared(a.m.Node.Config()))
+	for _, to := range receivers {
+		a.m.links.Send(to, peer.Settings, own)
+	}
+}
+
+// hearSettings handles a frame sent by sendSettings.
 func (m *Member) hearSettings(from raft.NodeID, body []byte) {
 	values := settings.Parse(string(body))
-	m.fromOutside(answered{func(a *memberActor) { a.neighbours.HearSettings(from, values, a.now()) }})
+	m.fromOutside(answered{func(a *memberActor) {
+		before, _ := a.neighbours.Policy(from, a.now())
+		a.neighbours.HearSettings(from, values, a.now())
+		if string(before) != values[settings.Policy] {
+			a.limitEviction()
+		}
+	}})
 }

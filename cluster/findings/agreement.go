@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"duva/config"
 )
 
 // Difference describes a setting that must match on all nodes, but that differs between this node and others.
@@ -31,8 +33,12 @@ var settingsDiffer = rule{id: "settings-differ", severity: Warning, after: 10 * 
 			return
 		}
 		for _, d := range f.Cluster.Differences {
-			meaning := fmt.Sprintf("The cluster may behave differently after a failover, because %s is %s here but "+
-				"%s on %s",
+			effect := "The cluster may behave differently after a failover"
+			own, other := config.Policy(d.Own), config.Policy(d.Other)
+			if d.Setting == "maxmemory-policy" && own.Protection() != other.Protection() {
+				effect = "The policy that evicts least applies to all nodes"
+			}
+			meaning := fmt.Sprintf("%s, because %s is %s here but %s on %s", effect,
 				d.Setting, cmp.Or(d.Own, "empty"), cmp.Or(d.Other, "empty"), d.Nodes[0])
 			if len(d.Nodes) > 1 {
 				meaning += fmt.Sprintf("; %d nodes differ from this one", len(d.Nodes))

@@ -32,7 +32,11 @@ const (
 // setMemory puts maxmemory, its policy and maxmemory-clients in force. The caller holds the tokens of all shard actors,
 // or they have not started yet.
 func (n *Node) setMemory(cfg *config.Config) {
-	n.all.SetEviction(evictionOf(cfg))
+	protection := n.setPolicy(cfg)
+	eviction := evictionOf(cfg)
+	eviction.Volatile = eviction.Volatile || protection == config.ProtectsPersistent
+	eviction.AllKeys = protection == config.ProtectsNone
+	n.all.SetEviction(eviction)
 	n.all.SetEncodings(cache.Encodings{
 		HashFields: int(cfg.HashEntries), HashBytes: int(cfg.HashValue), SetIntegers: int(cfg.SetIntegers),
 		SetMembers: int(cfg.SetEntries), SetBytes: int(cfg.SetValue),
@@ -46,7 +50,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 	n.planMemory(cfg)
 	for _, a := range n.shards {
 		a.limits.bytes = cfg.MaxMemory
-		a.limits.evicts = cfg.MaxMemoryPolicy != config.NoEviction
+		a.limits.evicts = protection != config.ProtectsAll
 		a.measureAll()
 		a.publishUsage()
 		a.compressor.used = a.compressor.used || cfg.Compression // only now, because the node may not be complete yet
@@ -65,6 +69,7 @@ func evictionOf(cfg *config.Config) cache.Eviction {
 	e := cache.Eviction{
 		Samples: cfg.MaxMemorySamples, LogFactor: cfg.LFULogFactor, DecayMinutes: cfg.LFUDecayTime,
 		Dense: cfg.MaxMemory != 0, Limit: cfg.MaxMemory,
+		Volatile: cfg.MaxMemoryPolicy.Protection() == config.ProtectsPersistent,
 	}
 	switch cfg.MaxMemoryPolicy {
 	case config.AllKeysLFU, config.VolatileLFU:
@@ -78,12 +83,6 @@ func evictionOf(cfg *config.Config) cache.Eviction {
 	case config.AllKeysLHD, config.VolatileLHD:
 		e.Order = cache.LeastHitDensity
 	}
-	switch cfg.MaxMemoryPolicy {
-	case config.VolatileLRU, config.VolatileLFU, config.VolatileRandom, config.VolatileTTL, config.VolatileLRM,
-		config.VolatileLHD:
-		e.Volatile = true
-	}
-	e.AllKeys = !e.Volatile && cfg.MaxMemoryPolicy != config.NoEviction
 	return e
 }
 

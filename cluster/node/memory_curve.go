@@ -27,7 +27,7 @@ func (n *Node) hitCurve() []cache.CurvePoint {
 		other = max(0, used-n.memory.ofOwners())
 	}
 	curve := cache.HitCurve(samples, limit, other)
-	if limit == 0 || n.Config().MaxMemoryPolicy != config.NoEviction {
+	if limit == 0 || n.protection() != config.ProtectsAll {
 		return curve
 	}
 	minLimit := min(limit, other+n.memory.ofOwners()) // below this limit, every write would fail

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"duva/cache"
+	"duva/config"
 )
 
 // Report is the memory status that a node sends to all other nodes. It is immutable.
@@ -14,15 +15,16 @@ import (
 //	+-----------+----------+-----------+-----------+======+
 //	row: shard (2), leads (1), index (8), quota (8), cold (8), wants (8)
 //
-// Numbers are little-endian. Bit 0 of flags is Evicts, bit 1 is Urgent, and bit 2 is NoEviction.
+// Numbers are little-endian. Bit 0 of flags is Evicts, and bit 1 is Urgent. Bit 2 stands for config.ProtectsAll, and
+// bit 3, which older releases ignore, for config.ProtectsPersistent.
 type Report struct {
-	Limit      int64          // maxmemory; 0 if the node has none or is stalled, and so sets no quotas
-	Free       int64          // negative if the node is over its limit
-	Floor      cache.Coldness // see Divide
-	Evicts     bool           // one of the node's shards has keys that can be evicted
-	Urgent     bool           // asks the peers to report now, for example because writes are waiting for room
-	NoEviction bool           // the node's policy is noeviction
-	Rows       []Row          // one per shard that the node holds or leads, in slot order
+	Limit      int64             // maxmemory; 0 if the node has none or is stalled, and so sets no quotas
+	Free       int64             // negative if the node is over its limit
+	Floor      cache.Coldness    // see Divide
+	Evicts     bool              // one of the node's shards has keys that can be evicted
+	Urgent     bool              // asks the peers to report now, for example because writes are waiting for room
+	Protection config.Protection // of the node's own policy
+	Rows       []Row             // one per shard that the node holds or leads, in slot order
 }
 
 // Row is the part of a report about one shard.
@@ -54,7 +56,8 @@ func (r *Report) Encode() []byte {
 	le := binary.LittleEndian
 	b := make([]byte, 0, headBytes+len(r.Rows)*rowBytes)
 	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(r.Limit)), uint64(r.Free)), uint64(r.Floor))
-	b = append(b, bit(r.Evicts)|bit(r.Urgent)<<1|bit(r.NoEviction)<<2)
+	protection := bit(r.Protection == config.ProtectsAll)<<2 | bit(r.Protection == config.ProtectsPersistent)<<3
+	b = append(b, bit(r.Evicts)|bit(r.Urgent)<<1|protection)
 	for _, row := range r.Rows {
 		b = append(le.AppendUint16(b, uint16(row.Shard)), bit(row.Leads))
 		b = le.AppendUint64(le.AppendUint64(b, row.Index), uint64(row.Quota))
@@ -83,7 +86,11 @@ func Parse(b []byte) (*Report, error) {
 		Limit: int64(le.Uint64(b)), Free: int64(le.Uint64(b[8:])), Floor: cache.Coldness(le.Uint64(b[16:])),
 		Evicts: b[24]&1 != 0, Urgent: b[24]&2 != 0,
 	}
-	r.NoEviction = b[24]&4 != 0
+	if b[24]&4 != 0 {
+		r.Protection = config.ProtectsAll
+	} else if b[24]&8 != 0 {
+		r.Protection = config.ProtectsPersistent
+	}
 	r.Rows = make([]Row, 0, len(b)/rowBytes)
 	for b = b[headBytes:]; len(b) > 0; b = b[rowBytes:] {
 		r.Rows = append(r.Rows, Row{

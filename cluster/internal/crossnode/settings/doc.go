@@ -15,7 +15,8 @@
 // so their setting decides which events it sees. Such a cluster stores nothing until the first CONFIG SET.
 //
 // Startup values can differ between nodes, and so can the unshared values in a sharded cluster. The nodes of any
-// cluster therefore exchange the values that must match, and report any difference. See [Compared].
+// cluster therefore exchange the values that must match, and report any difference. See [Compared]. If their
+// eviction policies differ, the one that evicts least applies; policies.go has the records for that.
 //
 // # Design
 //

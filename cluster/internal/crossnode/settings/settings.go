@@ -44,6 +44,9 @@ type Cluster interface {
 	// Share applies values to the whole cluster, and calls done once, on any goroutine. If stored is true, they are in
 	// effect on all responsive nodes. Otherwise they are in effect on this node, which stores them as soon as it can.
 	Share(values Values, done func(stored bool))
+
+	// PolicyChanged reports that this node has a new eviction policy, which the other nodes should learn at once.
+	PolicyChanged()
 }
 
 const nodePrefix = "node "
@@ -55,8 +58,10 @@ const maxRecords = 64
 // Node is one node's view of the shared settings.
 type Node struct {
 	start    Values
-	stored   Values // the meta group's records
+	stored   Values // the meta group's records, apart from policies
 	unstored Values // set on this node, but not stored yet
+
+	policies map[string]config.Policy // the recorded policies, by node ID
 }
 
 // NewNode returns the view of a node with the given startup values.
@@ -68,16 +73,23 @@ func (n *Node) Set(values Values) { maps.Copy(n.unstored, values) }
 // Unused reports whether the cluster has no records, and this node has no values waiting to be stored.
 func (n *Node) Unused() bool { return len(n.stored) == 0 && len(n.unstored) == 0 }
 
-// Learn updates the view with the latest version of the cluster's records.
-func (n *Node) Learn(texts []topology.Text) {
+// Learn updates the view with the latest version of the cluster's records. It reports whether InForce may have changed.
+func (n *Node) Learn(texts []topology.Text) (changed bool) {
 	next := Values{}
+	n.policies = map[string]config.Policy{}
 	for _, t := range texts {
+		if id, ok := strings.CutPrefix(t.Name, policyPrefix); ok {
+			n.policies[id] = config.Policy(t.Body)
+			continue
+		}
 		next[t.Name] = t.Body
 		if t.Body != n.stored[t.Name] {
 			delete(n.unstored, t.Name)
 		}
 	}
+	changed = !maps.Equal(n.stored, next)
 	n.stored = next
+	return changed
 }
 
 // InForce returns the effective values of all shared settings. self is a name for this node that survives restarts.

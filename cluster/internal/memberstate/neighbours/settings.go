@@ -9,6 +9,7 @@ import (
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/topology"
+	"duva/config"
 	"duva/raft"
 )
 
@@ -21,6 +22,38 @@ const (
 type heardSettings struct {
 	values settings.Values
 	until  time.Duration
+}
+
+// announcement identifies the eviction policy that a node was last sent, and the connection that carried it.
+type announcement struct {
+	policy config.Policy
+	link   uint64
+}
+
+// AnnouncePolicy returns the connected members that have not been sent this node's eviction policy on their current
+// connection. The caller must send them its settings.
+func (t *Table) AnnouncePolicy(f groups.Facts, own config.Policy) (receivers []raft.NodeID) {
+	for _, member := range f.Topology.Members {
+		if member.ID == f.Self || !t.Linked(member.ID) || member.Highest < level.ComparedSettings {
+			continue
+		}
+		n := t.known[member.ID]
+		if next := (announcement{own, n.links}); n.announced != next {
+			n.announced = next
+			receivers = append(receivers, member.ID)
+		}
+	}
+	return receivers
+}
+
+// Policy returns the eviction policy that a node has last sent, or "". It is current if the node is still responding.
+func (t *Table) Policy(id raft.NodeID, now time.Duration) (policy config.Policy, current bool) {
+	n := t.known[id]
+	if n == nil {
+		return "", false
+	}
+	policy = config.Policy(n.settings.values[settings.Policy])
+	return policy, policy != "" && now < n.settings.until && n.heardLately(now)
 }
 
 // HearSettings records the settings of a known node.

@@ -29,14 +29,15 @@ type Neighbour struct {
 	Offset       int64         // see Pulse
 	SentinelPort int           // its sentinel-port setting
 
-	life     uint64        // the incarnation that reported Address itself; 0 if Address is secondhand
-	until    time.Duration // when to disconnect, unless the node is still needed
-	links    uint64        // number of connections to it so far
-	slack    time.Duration // the Slack of its last pulse
-	clock    time.Duration // see clock.Offset
-	origins  uint32        // see Pulse
-	rate     rate
-	settings heardSettings
+	life      uint64        // the incarnation that reported Address itself; 0 if Address is secondhand
+	until     time.Duration // when to disconnect, unless the node is still needed
+	links     uint64        // number of connections to it so far
+	slack     time.Duration // the Slack of its last pulse
+	clock     time.Duration // see clock.Offset
+	origins   uint32        // see Pulse
+	rate      rate
+	settings  heardSettings
+	announced announcement
 }
 
 const (

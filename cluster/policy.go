@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"slices"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/topology"
+	"duva/config"
+)
+
+// If the members' eviction policies differ, the one that evicts least applies. Package settings determines that policy.
+// This file passes it to the server, and stores the members' policies in the meta group.
+
+// strictestPolicy is the policy that limits this node's evictions.
+type strictestPolicy struct {
+	policy config.Policy
+	node   string // the ID of a member that has it; empty if the policy is shared
+}
+
+// PolicyChanged implements settings.Cluster.
+func (p settingsPort) PolicyChanged() { p.m.certainly(answered{(*memberActor).sharePolicy}) }
+
+// policies returns what this node has heard about the members' policies.
+func (a *memberActor) policies() []settings.Peer {
+	all := make([]settings.Peer, len(a.topo.Members))
+	for i, member := range a.topo.Members {
+		p := &all[i]
+		p.ID, p.Name = idText(member.ID), a.m.stableName(member)
+		if member.ID == a.self() {
+			p.Policy, p.Current = a.m.Node.Config().MaxMemoryPolicy, true
+		} else {
+			p.Policy, p.Current = a.neighbours.Policy(member.ID, a.now())
+		}
+	}
+	return all
+}
+
+// sharePolicy sends this node's settings to the members that don't know its policy yet, and applies theirs.
+func (a *memberActor) sharePolicy() {
+	cfg := a.m.Node.Config()
+	a.sendSettings(a.neighbours.AnnouncePolicy(a.known(), cfg.MaxMemoryPolicy))
+	a.limitEviction()
+}
+
+// limitEviction keeps the server from evicting keys that any member's policy protects.
+func (a *memberActor) limitEviction() {
+	before, next := a.settings.strictest, strictestPolicy{}
+	next.policy, next.node = a.settings.values(a.m).Strictest(a.policies())
+	a.settings.strictest = next
+	if next.policy.Protection() != before.policy.Protection() {
+		a.m.Node.LimitEviction(next.policy.Protection())
+	}
+}
+
+// storePolicies updates the records of the members' policies, if this node leads the meta group.
+func (a *memberActor) storePolicies() {
+	changes := func() []topology.TextChange {
+		if !a.groups.LeadsMeta() {
+			return nil
+		}
+		return a.settings.values(a.m).PolicyChanges(a.policies())
+	}
+	if a.topo.Level >= level.Policies && !a.edits.Busy() && len(changes()) > 0 {
+		a.queueEdit(ownEdit(shareddefs.Settings, changes, func(error) {})) // on error, the next beat retries
+	}
+}
+
+// withStrictestPolicy adds an unreachable member to the differences if its policy limits this node's evictions.
+func (a *memberActor) withStrictestPolicy(all []findings.Difference) []findings.Difference {
+	own, strictest := a.m.Node.Config().MaxMemoryPolicy, a.settings.strictest
+	id, _ := parseID(strictest.node)
+	member := a.topo.Member(id)
+	listed := slices.ContainsFunc(all, func(d findings.Difference) bool { return d.Setting == settings.Policy })
+	if listed || member == nil || strictest.policy.Protection() <= own.Protection() {
+		return all
+	}
+	return append(all, findings.Difference{
+		Setting: settings.Policy, Own: string(own), Other: string(strictest.policy), Nodes: []string{member.Client},
+	})
+}
