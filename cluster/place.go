@@ -21,7 +21,7 @@ func (a *memberActor) moveFacts() moves.Facts {
 	return moves.Facts{
 		Facts: known, Neighbours: &a.neighbours, Dead: a.m.dead,
 		Life: a.m.self.Load().Life, Changed: a.meta.settled, Splitting: a.splits.Proceeds(known),
-		ReplaceAfter: a.m.Node.Config().ReplaceAfter, InMemory: a.m.cfg.InMemory(),
+		ReplaceAfter: a.m.Node.Config().ReplaceAfter, InMemory: a.m.cfg.InMemory(), Founders: a.firstCopies.Founders(),
 	}
 }
 

@@ -78,18 +78,16 @@ func TestScenarioNoDatagramArrives(t *testing.T) { // cluster:K4
 	})
 }
 
-// Of two servers only one votes. The death of the other stops nothing. If the voter dies, everything waits for its return,
-// except reads that may be old.
+// Of two servers both vote. If either dies, everything waits for its return, except reads that may be old.
 func TestScenarioOneOfTwoServersDies(t *testing.T) { // cluster:K5
 	runQuiet(t, Plan{Servers: 2, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		voter := w.leaderOf(0)
-		other := w.servers[0]
-		if other == voter {
-			other = w.servers[1]
-		}
-		require.Equal(t, 1, w.voters(0))
-		other.crash(true)
+		other := w.others(voter)[0]
+		require.Equal(t, 2, w.voters(0))
 		require.Equal(t, "+OK", w.talk(voter).do("SET", "k", "v"))
+		other.crash(true)
+		w.pass(time.Second)
+		require.Contains(t, w.talk(voter).do("SET", "k", "w"), "-CLUSTERDOWN")
 		other.start()
 		w.until(restWithin, w.unrest)
 		voter.crash(true)

@@ -158,7 +158,9 @@ func (w *World) uneven() string {
 	if w.Plan.AutoSplit && len(placement.Outgrown(&placement.Input{Topology: w.topology(), Even: true})) > 0 {
 		return "shards have yet to split, so that the nodes have equal shares"
 	}
-	if places := placement.Plan(&placement.Input{Topology: s.member.Audit().Topology, Even: true}); len(places) > 0 {
+	t := s.member.Audit().Topology
+	in := &placement.Input{Topology: t, Even: true, Pairs: placement.Pairs(t, w.Plan.Volatile)}
+	if places := placement.Plan(in); len(places) > 0 {
 		return fmt.Sprintf("shard %d has yet to move, so that the nodes have equal shares", places[0].Shard)
 	}
 	return ""

@@ -602,7 +602,7 @@ func TestScenarioADiskFromBeforeARestartIsToldToStartAgain(t *testing.T) {
 // learner of the shard, it sends no message to which anybody could answer.
 func TestScenarioAForgottenSurvivorReportsTheKeysOfAShardThatHasSplit(t *testing.T) { // cluster:I21
 	plan := threeReplicated
-	plan.Factor = 2
+	plan.Servers, plan.Factor = 4, 4
 	runQuiet(t, plan, func(t *testing.T, w *World) {
 		r, ignore := newRollback(t, w), func(string) {}
 		w.pass(calmTime)

@@ -89,6 +89,8 @@ type Plan struct {
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
 
+	OddPolicies bool // with Hoarders: the initial servers other than the first have allkeys-lru
+
 	Cores int   // of each machine; 0: one
 	RAM   int64 // of each machine; 0: the servers do not know it
 
@@ -232,6 +234,9 @@ func (w *World) settings(of *server) []string {
 		unequal := int(w.Seed()/8%2) * (of.number % 3) << 19
 		all = append(all, "--maxmemory", strconv.Itoa(2<<20-unequal), "--maxmemory-policy", w.policy())
 	}
+	if p.OddPolicies && of.number > 0 && of.number < p.Servers {
+		all = append(all, "--maxmemory-policy", "allkeys-lru")
+	}
 	if p.Memory != nil {
 		all = append(all, "--maxmemory", strconv.Itoa(p.Memory[of.number]), "--maxmemory-policy", p.Policy)
 	}
@@ -240,6 +245,9 @@ func (w *World) settings(of *server) []string {
 
 // zone returns the setting availability-zone of a server in a world with zones.
 func (s *server) zone() string { return "z" + strconv.Itoa(s.number%s.w.Plan.Zones) }
+
+// guardsKeys reports whether the server must stay a member, because only its policy protects the keys without a TTL.
+func (s *server) guardsKeys() bool { return s.w.Plan.OddPolicies && s.number == 0 }
 
 // policy returns the setting maxmemory-policy.
 func (w *World) policy() string {
@@ -543,9 +551,13 @@ func (w *World) strike() {
 	case 5:
 		w.grow()
 	case 6:
-		w.retire(s)
+		if !s.guardsKeys() {
+			w.retire(s)
+		}
 	case 7:
-		w.replaceDisk(s)
+		if !s.guardsKeys() {
+			w.replaceDisk(s)
+		}
 	case 8:
 		w.blackout()
 	case 9:

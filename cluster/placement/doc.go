@@ -10,9 +10,10 @@
 // # Plan
 //
 // Each shard gets as many replicas as the replication factor and the number of nodes allow, on different nodes. The
-// largest odd number of them vote, and the others are learners. Plan replaces replicas on dead and drained nodes, adds
-// missing ones, and with Input.Even moves some until the nodes have equal shares: first of the replicas, then of the
-// preferred leaders. It moves no more than necessary, and a second run changes nothing. So it may run at any time.
+// largest odd number of them vote, or both of two (see Voters), and the others are learners.
+// Plan replaces replicas on dead and drained nodes, adds missing ones, and with Input.Even moves some until the nodes have
+// equal shares: first of the replicas, then of the preferred leaders. It moves no more than necessary, and a second run
+// changes nothing. So it may run at any time.
 //
 // A node that joins n others gets its share of the replicas, and nothing else moves. If a node leaves, only its replicas
 // move. Nothing moves merely because a node does not answer.
@@ -37,4 +38,5 @@
 //	want {A B D}, have {A B C}:   add learner D, promote D, remove C
 //	the same while C is dead:     add learner D, remove C, promote D
 //	want {A B C}, have {A}:       add learner B, add learner C, promote B, promote C
+//	want {A B}, have {A}:         add learner B, promote B
 package placement

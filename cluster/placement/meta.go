@@ -13,10 +13,10 @@ import (
 const maxMetaVoters = 5
 
 // MetaVoters returns the number of voters that the meta group should have, for a number of members that are not being drained.
-func MetaVoters(staying int) int { return (min(max(staying, 1), maxMetaVoters) - 1) | 1 }
+func MetaVoters(staying int, pairs bool) int { return Voters(min(staying, maxMetaVoters), pairs) }
 
-// Meta returns the wanted replicas of the meta group: one on each member of the cluster, of which the largest odd number
-// up to 5 votes. The leader comes first, because no other one is preferred. If fewer should vote than before, those that do not
+// Meta returns the wanted replicas of the meta group: one on each member of the cluster, of which MetaVoters
+// vote. The leader comes first, because no other one is preferred. If fewer should vote than before, those that do not
 // answer cease first. The votes are spread over the zones. have are the present members of the group.
 // Its leader calls Meta before each NextStep, so the topology need not contain the result.
 func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Want) {
@@ -52,7 +52,7 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 	}
 	votes := map[string]int{} // by zone
 	crowd := func(w topology.Want) int { return votes[in.Topology.Member(w.Node).Zone] }
-	for i := range MetaVoters(staying) {
+	for i := range MetaVoters(staying, in.Pairs && (!in.Growing || len(have) > 1)) {
 		best := i
 		for j := i + 1; j < fit; j++ {
 			if crowd(want[j]) < crowd(want[best]) {
@@ -97,12 +97,14 @@ func CheckForget(in *Input, id raft.NodeID, have func(raft.Group) []raft.Member)
 				well++
 			}
 		}
+		// A cluster of two has no majority without the node, so it relies on a running node to see its own removal through.
+		parts := len(in.Topology.Members) == 2 && voters == 2 && well == 1 && !slices.Contains(in.Silent, id)
 		switch {
 		case len(all) == 0:
 			return name + " has no leader now; if a majority of its nodes is permanently lost, see recover.md"
 		case member && others == 0:
 			return fmt.Sprintf("node %x is the last replica of %s", id, name)
-		case member && well <= voters/2:
+		case member && well <= voters/2 && !parts:
 			return fmt.Sprintf("forgetting %x would leave %s without a majority: CLUSTER DRAIN it first", id, name)
 		}
 	}

@@ -16,6 +16,9 @@ type Input struct {
 	Absent   []raft.NodeID // silent members, for some seconds: others take the places for which they lack the data
 	Even     bool          // also even out replicas and preferred leaders, so that all zones and then all nodes have equal shares
 
+	Pairs   bool // both replicas in a group of two should vote; see Pairs
+	Growing bool // a third member may be about to join, so the second replica should not begin to vote yet
+
 	// Have returns the members of a group as its leader has reported them lately, or nil. It may be nil.
 	Have func(raft.Group) []raft.Member
 
@@ -94,11 +97,13 @@ type plan struct {
 	shards  [][]seat // the first voter is the preferred leader
 	load    []int    // replicas of each node
 	room    room
+	pairs   bool // see Voters
 }
 
 func newPlan(in *Input) *plan {
 	t := in.Topology
 	p := &plan{count: len(t.Members), near: zonesOf(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
+	p.pairs = in.Pairs && !in.Growing
 	index := make(map[raft.NodeID]int, p.count)
 	for i, m := range t.Members {
 		index[m.ID] = i
@@ -229,12 +234,12 @@ func (p *plan) emptiest(set nodes) int {
 	return best
 }
 
-// vote turns learners into voters until the largest odd number of replicas votes: first those on nodes that answer, and
+// vote turns learners into voters until there are as many as Voters asks for: first those on nodes that answer, and
 // of these in the zones with the fewest votes, and of these the oldest, since they have the data already. It never turns a voter into a learner: that would cost a copy of
 // the data.
 func (p *plan) vote(shard int) {
 	seats := p.shards[shard]
-	for voters := p.voters(shard); voters.len() < (len(seats)-1)|1; voters = p.voters(shard) {
+	for voters := p.voters(shard); voters.len() < Voters(len(seats), p.pairs); voters = p.voters(shard) {
 		learners := p.holders(shard).except(voters)
 		best, _ := p.apart(cmp.Or(learners.and(p.take), learners), voters)
 		seats[slices.IndexFunc(seats, func(w seat) bool { return best.has(w.node) })].voter = true
@@ -286,8 +291,8 @@ func (p *plan) leader(shard int) int {
 }
 
 // spreadLeaders evens out the number of shards that each node should lead. With swap a learner may become the leader,
-// and another voter a learner. That costs a copy of the data. It does not happen between two nodes: there all voters
-// stay on one node, so that the loss of the other stops nothing.
+// and another voter a learner. That costs a copy of the data. It does not happen between two nodes: there either both
+// vote, or all voters stay on one node, so that the loss of the other stops nothing.
 func (p *plan) spreadLeaders(swap bool) {
 	if swap && p.count < 3 {
 		return

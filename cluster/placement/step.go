@@ -239,8 +239,8 @@ func promotion(g *Group) (Step, bool) {
 	replaces := slices.ContainsFunc(g.Members, func(m Member) bool { return g.dispensable(&m) }) // rule 4 follows
 	for i := range g.Members {
 		m := &g.Members[i]
-		if voters == 1 && m.Calm == 0 {
-			continue // a single voter depends on the second one at once
+		if voters == 1 && (m.Calm == 0 || m.Heard < g.Changed) {
+			continue // a single voter depends on the second one at once, and the change may be that it has been replaced
 		}
 		if g.ready(m) && (voters%2 == 0 || ready > 1 || outstanding == 1 || replaces) && g.safe(m, true) {
 			return stepFor(Promote, m)

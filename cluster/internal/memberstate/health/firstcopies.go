@@ -7,6 +7,7 @@ import (
 	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/sliceutil"
 	"duva/cluster/placement"
+	"duva/cluster/topology"
 	"duva/raft"
 )
 
@@ -55,7 +56,9 @@ func (c *FirstCopies) lacking(f groups.Facts) string {
 	t := f.Topology
 	// Don't wait for founding servers that have since been removed from the cluster.
 	servers := min(c.founders, max(len(t.Members), c.founders-len(t.Tombstones)))
-	enough := (min(servers, t.Factor) - 1) | 1 // round down to an odd number of voters
+	// Expect both of two replicas to vote, unless the plan has made one of them a learner.
+	unpaired := func(s topology.Shard) bool { return len(s.Want) == 2 && votersIn(s.Want) == 1 }
+	enough := placement.Voters(min(servers, t.Factor), !slices.ContainsFunc(t.Shards, unpaired))
 	for _, g := range f.Shown.Groups() {
 		if t.Version == 0 || groups.Voters(f.Members(g)) < enough {
 			return placement.Name(g)

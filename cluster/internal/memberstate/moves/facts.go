@@ -18,6 +18,10 @@ const (
 	// no data yet.
 	absentAfter = 5 * time.Second
 
+	// growthTime is how long a cluster of two waits for a third member before its second one votes. Nodes that are
+	// started together then join without the cluster ever depending on one of them.
+	growthTime = time.Second
+
 	// CalmTime is how long membership must be stable before shards are rebalanced evenly.
 	CalmTime = 5 * time.Second
 )
@@ -33,12 +37,14 @@ type Facts struct {
 	Splitting    bool          // splits are progressing; rebalancing waits so that no key moves twice
 	ReplaceAfter time.Duration // the replace-after setting
 	InMemory     bool          // the storage setting is memory
+	Founders     int           // the number of servers that are creating the cluster, or 0 once it serves clients
 }
 
 // Input returns the input for a plan, without shard sizes.
 func (f Facts) Input() *placement.Input {
 	even := f.Now-f.Changed >= CalmTime && !f.Splitting
 	in := &placement.Input{Topology: f.Topology, Even: even, Have: f.Members}
+	in.Pairs, in.Growing = placement.Pairs(f.Topology, f.InMemory), f.growing()
 	for i := range f.Topology.Members {
 		id := f.Topology.Members[i].ID
 		silence := f.silence(id)
@@ -53,6 +59,14 @@ func (f Facts) Input() *placement.Input {
 		}
 	}
 	return in
+}
+
+// growing reports whether a cluster of two may be about to get a third replica.
+func (f Facts) growing() bool {
+	if len(f.Topology.Members) != 2 || f.Topology.Factor <= 2 {
+		return false
+	}
+	return f.Founders > 2 || f.Founders < 2 && f.Now-f.Changed < growthTime
 }
 
 // Silent reports whether a member has sent no pulse for SilentAfter.
