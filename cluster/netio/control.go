@@ -20,6 +20,9 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 // is configured: the plain port, the Unix socket, the TLS port. A NOAUTH error also counts as healthy.
 func HealthCheck(cfg *config.Config) error { return admincli.HealthCheck(cfg) }
 
+// NotePolicies makes --check report eviction policies that differ in the running cluster that cfg belongs to.
+func NotePolicies(cfg *config.Config) { admincli.NotePolicies(cfg) }
+
 // Scale prepares a running cluster to consist of the nodes in --scale-to, and prints its progress. If it fails, the
 // operator must not stop any node yet, but can safely run it again.
 func Scale(cfg *config.Config, out io.Writer) error { return admincli.Scale(cfg, out) }

@@ -64,11 +64,17 @@ func dialOther(cfg *config.Config, address string) (net.Conn, error) {
 func movedTo(reply resp.Value) (address string, moved bool) {
 	to, moved := strings.CutPrefix(reply.Err(), "MOVED ")
 	_, address, _ = strings.Cut(to, " ")
-	// An IPv6 host may or may not be in brackets, depending on the server's release.
-	if colon := strings.LastIndexByte(address, ':'); colon >= 0 {
-		address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
+	return bracketed(address), moved
+}
+
+// bracketed returns an address from a server in the form that net.Dial accepts. An IPv6 host may or may not be in
+// brackets, depending on the server's release.
+func bracketed(address string) string {
+	colon := strings.LastIndexByte(address, ':')
+	if colon < 0 {
+		return address
 	}
-	return address, moved
+	return net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
 }
 
 // doAt authenticates, runs the command, and closes the connection.

@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"slices"
+
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/storage/recovery"
+	"duva/cluster/topology"
+	"duva/config"
+	"duva/persist"
+	"duva/persist/vfs"
+)
+
+// NotePairs makes --check report that a group of two in this node's cluster gets a second voter once all nodes are
+// upgraded. disk is the server's data directory. It is safe to call while the server is running.
+func NotePairs(cfg *config.Config, disk vfs.Disk) {
+	id, err := persist.Owner(disk)
+	stated, _ := persist.Level(disk)
+	if err != nil || id.Shards == 0 || stated >= level.Pairs {
+		return
+	}
+	shards := id.Shards
+	if shards == replicatedShards {
+		shards = 1
+	}
+	t, err := recovery.ReadTopology(disk, shards)
+	if err != nil { // a running server may just have deleted a file
+		t, err = recovery.ReadTopology(disk, shards)
+	}
+	if err != nil {
+		cfg.NoteChange("if this cluster has two nodes or a replication factor of 2, it stops while one of its nodes "+
+			"is down; the write-ahead log, which would tell, cannot be read: %v", err)
+		return
+	}
+	hasLearner := func(s topology.Shard) bool { return len(s.Want) == 2 && s.Want[0].Voter != s.Want[1].Voter }
+	switch {
+	case t.Level >= level.Pairs:
+	case slices.ContainsFunc(t.Shards, hasLearner):
+		cfg.NoteChange("this cluster keeps two replicas of each key. Once all nodes are upgraded, both replicas " +
+			"vote, so a write is acknowledged only when both have it, and commands fail while either node is down. " +
+			"To keep serving when a node is down, run at least three nodes (add a third node if there are two), " +
+			"and send CLUSTER FACTOR 3")
+	case len(t.Members) == 2:
+		cfg.NoteChange("this cluster has two nodes. Once both are upgraded, both vote on changes to members, users " +
+			"and shared settings, so these fail while either node is down. To avoid that, add a third node")
+	}
+}
