@@ -21,7 +21,12 @@ type strictestPolicy struct {
 }
 
 // PolicyChanged implements settings.Cluster.
-func (p settingsPort) PolicyChanged() { p.m.certainly(answered{(*memberActor).sharePolicy}) }
+func (p settingsPort) PolicyChanged() {
+	p.m.certainly(answered{func(a *memberActor) {
+		a.announcePolicy()
+		a.limitEviction()
+	}})
+}
 
 // policies returns what this node has heard about the members' policies.
 func (a *memberActor) policies() []settings.Peer {
@@ -38,11 +43,18 @@ func (a *memberActor) policies() []settings.Peer {
 	return all
 }
 
-// sharePolicy sends this node's settings to the members that don't know its policy yet, and applies theirs.
-func (a *memberActor) sharePolicy() {
-	cfg := a.m.Node.Config()
-	a.sendSettings(a.neighbours.AnnouncePolicy(a.known(), cfg.MaxMemoryPolicy))
-	a.limitEviction()
+// keepPolicies does the periodic work. News of a policy is applied at once, so the limit needs no review at every beat.
+func (a *memberActor) keepPolicies() {
+	a.announcePolicy()
+	a.storePolicies()
+	if a.beats%4 == 0 {
+		a.limitEviction()
+	}
+}
+
+// announcePolicy sends this node's settings to the members that don't know its policy yet.
+func (a *memberActor) announcePolicy() {
+	a.sendSettings(a.neighbours.AnnouncePolicy(a.known(), a.m.Node.Config().MaxMemoryPolicy))
 }
 
 // limitEviction keeps the server from evicting keys that any member's policy protects.
@@ -64,7 +76,7 @@ func (a *memberActor) storePolicies() {
 		return a.settings.values(a.m).PolicyChanges(a.policies())
 	}
 	if a.topo.Level >= level.Policies && !a.edits.Busy() && len(changes()) > 0 {
-		a.queueEdit(ownEdit(shareddefs.Settings, changes, func(error) {})) // on error, the next beat retries
+		a.queueEdit(ownEdit(shareddefs.Settings, changes, func(error) {})) // on error, a later beat retries
 	}
 }
 

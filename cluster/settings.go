@@ -187,8 +187,7 @@ func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 // compareSettings periodically sends this node's settings to the other members, and compares them with theirs. It runs
 // in every kind of cluster.
 func (a *memberActor) compareSettings() {
-	a.sharePolicy()
-	a.storePolicies()
+	a.keepPolicies()
 	if !a.neighbours.ComparisonDue(a.now()) {
 		return
 	}

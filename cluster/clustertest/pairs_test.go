@@ -152,7 +152,9 @@ func TestScenarioTwoNodesSurviveACrashDuringAForget(t *testing.T) {
 				crashes.start()
 				w.pass(3 * time.Second)
 				c := w.talk(stays)
-				w.until(restWithin, func() string { return strings.TrimPrefix(c.say("CLUSTER FORGET "+leaves.id()), "+OK") })
+				w.until(restWithin, func() string {
+					return strings.TrimPrefix(c.say("CLUSTER FORGET "+leaves.id()), "+OK")
+				})
 				leaves.crash(false)
 				w.pass(time.Second)
 				require.Equal(t, `"v"`, c.say("GETSET k w"))

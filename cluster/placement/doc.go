@@ -11,9 +11,9 @@
 //
 // Each shard gets as many replicas as the replication factor and the number of nodes allow, on different nodes. The
 // largest odd number of them vote, or both of two (see Voters), and the others are learners.
-// Plan replaces replicas on dead and drained nodes, adds missing ones, and with Input.Even moves some until the nodes have
-// equal shares: first of the replicas, then of the preferred leaders. It moves no more than necessary, and a second run
-// changes nothing. So it may run at any time.
+// Plan replaces replicas on dead and drained nodes, adds missing ones, and with Input.Even moves some until the nodes
+// have equal shares: first of the replicas, then of the preferred leaders. It moves no more than necessary, and a
+// second run changes nothing. So it may run at any time.
 //
 // A node that joins n others gets its share of the replicas, and nothing else moves. If a node leaves, only its replicas
 // move. Nothing moves merely because a node does not answer.

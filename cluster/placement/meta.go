@@ -97,7 +97,7 @@ func CheckForget(in *Input, id raft.NodeID, have func(raft.Group) []raft.Member)
 				well++
 			}
 		}
-		// A cluster of two has no majority without the node, so it relies on a running node to see its own removal through.
+		// A cluster of two has no majority without the node, so it relies on a running node to complete its removal.
 		parts := len(in.Topology.Members) == 2 && voters == 2 && well == 1 && !slices.Contains(in.Silent, id)
 		switch {
 		case len(all) == 0:
