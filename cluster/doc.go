@@ -133,6 +133,7 @@
 // Placement and splits:
 //
 //	place.go                     proposes plans, and passes the steps of moves to the replicas
+//	pairs.go                     tells --check that a group of two gets a second voter
 //	place_memory.go              asks the nodes for their memory
 //	place_handover.go            ends the writes in flight before a leader or a replica moves
 //	split.go                     CLUSTER SPLIT; proposes the beginning and the end of a split
@@ -145,6 +146,7 @@
 //	users_edits.go               applies edits of the configured users
 //	users_editsfile.go           their record on this node's disk, and what --check reports about them
 //	indexes.go, settings.go      definitions of search indexes; shared settings, and those that differ
+//	policy.go                    applies the eviction policy that evicts least
 //
 // Other modes:
 //

@@ -39,8 +39,7 @@ var causes = []struct {
 	{"copies-missing", "fewer replicas of the keyspace", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Incomplete: "0", Shards: 1}
 	}},
-	{"copies-missing", "With two nodes, only the leader votes: there is no failover, and a write is acknowledged " +
-		"before the other node has it.", func(_ int, f *Facts, _ *Sample) {
+	{"copies-missing", "With two nodes, there is no failover.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Incomplete: "0", Shards: 1, Members: 2}
 	}},
 	{"settings-differ", "backup-to is empty here but b on n2; 2 nodes differ", func(_ int, f *Facts, _ *Sample) {

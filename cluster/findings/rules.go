@@ -613,13 +613,12 @@ func survives(c *Cluster) string {
 	return fmt.Sprintf("All keys are available, and will remain so if %d more nodes fail", c.Spare)
 }
 
-// twoNodes returns a further sentence for a cluster of two nodes, in the words of config.TwoNodesWarning, or else "".
+// twoNodes returns a further sentence for a cluster of two nodes, or else "".
 func twoNodes(c *Cluster) string {
 	if c.Members != 2 {
 		return ""
 	}
-	return " With two nodes, only the leader votes: there is no failover, and a write is acknowledged before the " +
-		"other node has it. Add a third node; a lower replication factor does not change this."
+	return " With two nodes, there is no failover. Add a third node; a lower replication factor does not change this."
 }
 
 func (f *Facts) value(n Figure) float64 { return float64(f.History.Latest()[n]) }

@@ -51,7 +51,7 @@
 //	                  memory_sweeps.go lets large sweeps take turns
 //	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
 //	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
-//	                  replicas which keys are read
+//	                  replicas which keys are read; evict_policy.go obeys the policies of the other nodes
 //	compression       compression.go runs the training; compression_fit.go compresses loaded values before any key is
 //	                  evicted; compression_rawlimit.go keeps raw snapshots of old levels within the disk
 //	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
