@@ -36,8 +36,6 @@ func TestScenarioSentinelFailsOverAndReportsReplicas(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		old, followers := w.roles()
 		c, subscriber := w.talk(old), w.talk(old)
-		require.Equal(t, "+OK", c.say("CONFIG SET follower-role slave"))
-		w.pass(time.Second)
 		subscriber.do("PSUBSCRIBE", "?sdown")
 		followers[0].crash(false)
 		assert.Contains(t, subscriber.reply(1), `"+sdown" "slave `+followers[0].client)

@@ -6,14 +6,14 @@ import (
 	"duva/raft"
 )
 
-// ReplicaEvents returns the Sentinel events, as pairs of channel and message, for the replicas that were added, failed
+// ReplicaEvents returns the Sentinel events, as pairs of channel and message, for the followers that were added, failed
 // or recovered between two views. Client libraries reload the replica list after each event. Both views must have a
 // leader.
 func ReplicaEvents(from, to *View) (events [][2]string) {
 	master := to.leader()
 	for i := range to.nodes {
 		n := &to.nodes[i]
-		if !to.listsAsReplica(i, master) {
+		if n == master {
 			continue
 		}
 		add := func(channel string) {
@@ -21,8 +21,9 @@ func ReplicaEvents(from, to *View) (events [][2]string) {
 			events = append(events, [2]string{channel, strings.Join(words, " ")})
 		}
 		before := from.find(n.ID)
-		isNew := before < 0 || !from.listsAsReplica(before, from.leader()) || n.Client != from.nodes[before].Client
-		if isNew {
+		isNew := before < 0 || n.ID == from.leader().ID || n.Client != from.nodes[before].Client
+		// Monitoring relies on +sdown and -sdown for every follower, but a client may connect to the node in +slave.
+		if to.listsAsReplica(i, master) && (isNew || !from.listsAsReplica(before, from.leader())) {
 			add("+slave")
 		}
 		switch wasDown := !isNew && from.nodes[before].down(); {
