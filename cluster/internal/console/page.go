@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"embed"
 	"net/http"
+	"path"
 	"regexp"
+	"sync"
 	"time"
 
 	"duva/config"
@@ -29,13 +31,25 @@ var pageFiles = map[string][]string{
 		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
 }
 
-// padding matches indentation, blank lines and // comments in scripts. They are stripped before serving to keep the
-// page small, so no string in the files may span several lines, or contain // between spaces.
-var padding = regexp.MustCompile(`(?m)^ *(//.*)?\n|^ +| // .*`)
+// padding matches what is stripped from a file before serving, by its extension, to keep the page small. Only the
+// groups remain. In scripts, that is indentation, comments, and white space at some punctuation. So no string in them
+// may span several lines, or contain // or one of these operators between spaces.
+var padding = map[string]*regexp.Regexp{
+	".html": regexp.MustCompile(`(?m)^ *\n|^ +`),
+	".css":  regexp.MustCompile(`\s*([{};,>])\s*|(:) `),
+	".js": regexp.MustCompile(
+		`(?m)^ *(?://.*|/\*.*\*/)?\n|^ +|([{,;])(?: // .*)?\n| // .*| ([=!]==|[+<>]?=|=>|&&|\|\||\?\?|\?|:) `),
+}
 
 // console registers the routes for the page. Its files are public; only the API reveals anything about the server.
 func (h *Handler) console(m *http.ServeMux) {
 	for pattern, names := range pageFiles {
+		content := sync.OnceValue(func() (text []byte) {
+			for _, name := range names {
+				text = append(text, must(page.ReadFile("page/"+name))...)
+			}
+			return padding[path.Ext(names[0])].ReplaceAll(text, []byte("$1$2"))
+		})
 		m.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if h.node.Config().HTTPConsole == config.ConsoleNo {
 				http.NotFound(w, r)
@@ -46,11 +60,7 @@ func (h *Handler) console(m *http.ServeMux) {
 			header.Set("X-Content-Type-Options", "nosniff")
 			header.Set("Referrer-Policy", "no-referrer")
 			header.Set("Cache-Control", "no-cache") // an upgrade changes the files
-			var text []byte
-			for _, name := range names {
-				text = append(text, must(page.ReadFile("page/"+name))...)
-			}
-			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(padding.ReplaceAll(text, nil)))
+			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(content()))
 		})
 	}
 	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) {
