@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -197,7 +198,8 @@ func (s *Server) copyParts(begin func(to func(node.CutPart, func())) bool, w io.
 }
 
 // A connection with the purpose peer.Copy carries one Request, and then a file in Answers. The file is the dump of the shard whose number is
-// in the Request, from level 4 on perhaps with a node.BackupPart behind it, or a bundle about the node if the Request is a key for hashes. Each Answer begins with one of these bytes.
+// in the Request, from level 4 on perhaps with a node.BackupPart behind it, or a bundle about the node if the Request is a key for hashes.
+// From level.Logouts on, it may also be the answer to a console.LogoutsRequest. Each Answer begins with one of these bytes.
 const (
 	copyPart   = iota
 	copyEnd    // there is no more
@@ -219,6 +221,8 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.BackupPart(request[4]), to)
 	case kind == peer.Request && len(request) == console.HashKeyBytes:
 		err = console.Diagnose(s.running, s.node, s.RecentLog, request, to)
+	case kind == peer.Request && bytes.HasPrefix(request, []byte(console.LogoutsRequest)) && s.console.Load() != nil:
+		err = s.console.Load().AnswerLogouts(request, to)
 	default:
 		err = errors.New("the node does not know this request")
 	}

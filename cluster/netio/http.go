@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"bytes"
 	"container/list"
 	"context"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"duva/cluster/internal/console"
 	"duva/cluster/internal/importio"
+	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/config"
 )
@@ -24,6 +26,7 @@ const httpConns = 64
 // HTTP serves /metrics, /healthz and /readyz, the console and its API, and the profiles of Go's pprof if http-pprof is on.
 type HTTP struct {
 	listeners Listeners
+	routes    *console.Handler
 	web       http.Server
 }
 
@@ -44,9 +47,10 @@ func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logge
 	server.mu.Lock()
 	server.web = listeners
 	server.mu.Unlock()
-	h := &HTTP{listeners: listeners}
+	h := &HTTP{listeners: listeners, routes: console.New(server.node, backend{server}, secret, log)}
+	server.console.Store(h.routes)
 	h.web = http.Server{
-		Handler:           console.New(server.node, backend{server}, secret, log),
+		Handler:           h.routes,
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      2 * time.Minute, // longer than a profile takes
@@ -64,6 +68,7 @@ func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logge
 
 // Serve answers requests until Shutdown.
 func (h *HTTP) Serve() {
+	go h.routes.RecallLogouts()
 	var all sync.WaitGroup
 	for _, l := range h.listeners {
 		all.Go(func() { _ = h.web.Serve(bound(l)) })
@@ -104,6 +109,26 @@ func (b backend) Diagnose(ctx context.Context, address string, key []byte, w io.
 		return console.Diagnose(ctx, b.node, b.RecentLog, key, w)
 	}
 	return b.peers.Load().fetch(ctx, address, key, w)
+}
+
+func (b backend) AskForLogouts(ctx context.Context, request []byte) [][]byte {
+	peers := b.peers.Load()
+	if peers == nil {
+		return nil
+	}
+	addresses := b.node.PeersFrom(level.Logouts)
+	answers := make([][]byte, len(addresses))
+	var all sync.WaitGroup
+	for i, address := range addresses {
+		all.Go(func() {
+			var answer bytes.Buffer
+			if peers.fetch(ctx, address, request, &answer) == nil {
+				answers[i] = answer.Bytes()
+			}
+		})
+	}
+	all.Wait()
+	return answers
 }
 
 // bounded is a listener that allows httpConns open connections.

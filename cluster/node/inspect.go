@@ -1,10 +1,13 @@
 package node
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"duva/cache"
 	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/crossnode/settings"
 )
 
 // Changes returns the name and the first key of a command that may change keys, other clients or the server. For others it returns
@@ -34,4 +37,28 @@ func concernsConnection(cmd *cache.Command) bool {
 func (n *Node) Converses(args [][]byte) bool {
 	cmd := n.findSent(args)
 	return cmd != nil && cmd.Has(trait.Converses)
+}
+
+// SharedSettings returns the names of the settings that CONFIG SET changes on all nodes of this node's cluster.
+func (n *Node) SharedSettings() []string {
+	return slices.Collect(maps.Keys(n.sharedAmong(settings.Of(n.Config()))))
+}
+
+// sharedAmong returns those values of shared settings that this kind of cluster shares.
+func (n *Node) sharedAmong(values settings.Values) settings.Values {
+	switch {
+	case n.sharesAllSettings():
+		return values
+	case n.ports.Settings != nil && n.layout.HasHome():
+		return values.Sharded()
+	}
+	return nil
+}
+
+// PeersFrom returns the peer addresses of the connected members, or none if the cluster is below the given level.
+func (n *Node) PeersFrom(level int) []string {
+	if routes := n.shared.Routes(); routes != nil && routes.Level >= level {
+		return routes.Peers
+	}
+	return nil
 }

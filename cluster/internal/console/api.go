@@ -33,7 +33,7 @@ func (h *Handler) api(m *http.ServeMux) {
 		"POST /api/login": h.login, "POST /api/logout": h.logout,
 		"POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
 		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut),
-		"POST /api/edit": h.authenticate(h.edit),
+		"POST /api/edit": h.authenticate(h.edit), "POST /api/shared": h.authenticate(h.sharedSettings),
 		"POST /api/copy": h.authenticate(h.copyKey), "POST /api/delete": h.authenticate(h.deleteKeys),
 		"PUT /api/restore": h.authenticate(audited(h.restore)),
 	} {
@@ -70,11 +70,15 @@ func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer v.close()
-	h.cookies.set(w, r, cookie{User: in.User, Password: in.Password, Until: time.Now().Add(loginTime).Unix()})
+	h.cookies.set(w, r, cookie{login: h.newLogin(), User: in.User, Password: in.Password}, h.now())
 	w.WriteHeader(http.StatusNoContent)
 }
 
 func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
+	// Anybody can get a cookie without a user from /api/lock. It grants no rights, so it must not fill the list.
+	if p, ok := h.cookieOf(r); ok && p.User != "" {
+		h.endLogin(p.login)
+	}
 	h.cookies.remove(w, r)
 	w.WriteHeader(http.StatusNoContent)
 }
@@ -85,7 +89,7 @@ func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient)
 		http.Error(w, "changes are disabled by the http-console setting", http.StatusForbidden)
 		return
 	}
-	h.allowChanges(w, r, time.Now().Add(unlockTime).Unix())
+	h.allowChanges(w, r, h.now().Add(unlockTime).Unix())
 }
 
 // lock ends the effect of unlock.
@@ -93,12 +97,12 @@ func (h *Handler) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(
 
 // allowChanges gives the browser a new cookie, which allows changes until the given Unix time.
 func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
-	p, ok := h.cookies.read(r)
+	p, ok := h.cookieOf(r)
 	if !ok { // not logged in, for example because the server requires no password
-		p.Until = time.Now().Add(loginTime).Unix()
+		p.login = h.newLogin()
 	}
 	p.WritesUntil = until
-	h.cookies.set(w, r, p)
+	h.cookies.set(w, r, p, h.now())
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -106,7 +110,12 @@ func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int
 type result struct {
 	Reply  any   `json:"reply"`
 	Micros int64 `json:"us"` // time spent in the server, including any round trip to another node
+
+	Verbatim bool `json:"verbatim,omitzero"` // the reply is a report
 }
+
+// report is a text for people, such as the reply to INFO, rather than stored data.
+type report string
 
 // run runs commands in order and returns a result for each. It continues after a command fails.
 func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
@@ -151,6 +160,7 @@ func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands
 		began := time.Now()
 		results[i].Reply = h.runOne(ctx, v, to, command, &left)
 		results[i].Micros = time.Since(began).Microseconds()
+		_, results[i].Verbatim = results[i].Reply.(report)
 	}
 	return results
 }
@@ -293,6 +303,9 @@ func jsonValue(v resp.Value) any {
 		}
 	case resp.KindVerbatim:
 		v.Text = v.Text[min(4, len(v.Text)):] // strip the format prefix, such as "txt:"
+		if utf8.Valid(v.Text) {
+			return report(v.Text)
+		}
 	case resp.KindMap:
 		pairs := make([][2]any, len(v.List)/2)
 		for i := range pairs {

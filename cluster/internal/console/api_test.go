@@ -48,6 +48,8 @@ func startNode(t *testing.T, settings ...string) *testNode {
 func (n *testNode) Running() context.Context { return n.t.Context() }
 func (n *testNode) HasPeers() bool           { return false }
 
+func (n *testNode) AskForLogouts(context.Context, []byte) [][]byte { return nil }
+
 func (n *testNode) Dial(_ context.Context, id string) (net.Conn, error) {
 	return nil, errors.New("the cluster has no other node " + id)
 }

@@ -28,7 +28,7 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 		var p cookie
 		known := false // the cookie proves that the password was once correct
 		if !basic {
-			p, known = h.cookies.read(r)
+			p, known = h.cookieOf(r)
 			user, password = p.User, p.Password
 		}
 		v := h.admit(w, r, user, password, known)
@@ -42,7 +42,7 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 		case basic: // tools such as curl need no unlocking or confirmation
 			v.unlockedSeconds, v.confirmed = int64(unlockTime/time.Second), true
 		default:
-			v.unlockedSeconds = max(0, p.WritesUntil-time.Now().Unix())
+			v.unlockedSeconds = max(0, p.WritesUntil-h.now().Unix())
 		}
 		serve(w, r, v)
 	}

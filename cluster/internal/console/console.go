@@ -6,10 +6,11 @@
 // Besides the routes for backups, restores and support bundles, the main ones are:
 //
 //	POST /api/login   {"user": "default", "password": "..."}   204 and a cookie for 12 h
-//	POST /api/logout                                           204
+//	POST /api/logout                                           204: no node accepts the cookie again; see logouts
 //	POST /api/unlock                                           204: the browser may make changes for 10 min
 //	POST /api/look    {"nodes": [""], "commands": [["INFO"]]}  [[{"reply": "...", "us": 35}]]; see Handler.fanOut
 //	POST /api/run     {"db": 0, "commands": [["GET", "k"]]}    [{"reply": "v", "us": 35}]
+//	POST /api/shared                                           ["maxmemory-policy", ...]; see Handler.sharedSettings
 //	POST /api/edit    {"key": "k", "expect": [{"command": ["GET", "k"], "reply": "v"}],
 //	                   "commands": [["SET", "k", "w", "KEEPTTL"]]}
 //	                                                           {}, {"unmet": 0} or {"error": "..."}; see edit
@@ -38,6 +39,7 @@ import (
 	"net/http/pprof"
 	"os"
 	"sync"
+	"time"
 
 	"duva/cluster/internal/importio"
 	"duva/cluster/node"
@@ -59,6 +61,8 @@ type Backend interface {
 	// Diagnose runs the Diagnose function on the node with the given peer address, or on this node if address is "",
 	// and writes the result to w.
 	Diagnose(ctx context.Context, address string, key []byte, w io.Writer) error
+	// AskForLogouts has the other nodes run Handler.AnswerLogouts, and returns the answers, with nil for a failure.
+	AskForLogouts(ctx context.Context, request []byte) [][]byte
 }
 
 // Handler is the http.Handler for all routes.
@@ -67,8 +71,10 @@ type Handler struct {
 	node    *node.Node
 	backend Backend
 	log     *slog.Logger
+	now     func() time.Time // the clock for logins and unlocks
 
 	cookies  cookieCipher
+	logouts  logouts
 	machine  string // this machine's host name
 	failures failures
 	answers  fanOutCache
@@ -78,7 +84,7 @@ type Handler struct {
 
 // New returns the handler for a node. secret is the cluster secret, and may be empty.
 func New(n *node.Node, backend Backend, secret []byte, log *slog.Logger) *Handler {
-	h := &Handler{node: n, backend: backend, log: log, cookies: newCookieCipher(secret)}
+	h := &Handler{node: n, backend: backend, log: log, now: time.Now, cookies: newCookieCipher(secret)}
 	h.machine, _ = os.Hostname()
 	m := &h.ServeMux
 	m.HandleFunc("GET /metrics", h.metrics)

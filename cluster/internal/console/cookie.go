@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	mathrand "math/rand/v2"
 	"net"
 	"net/http"
 	"time"
@@ -22,13 +23,27 @@ const (
 	maxCredentials = 2000 // combined bytes of user name and password; browsers drop cookies over 4096 bytes
 )
 
-// cookie is the content of the cookie that keeps a browser logged in. The server stores no sessions: every request
+// cookie is the content of the cookie that keeps a browser logged in. The server stores only logouts: every request
 // authenticates again with the user name and password. Changing the password or deleting the user therefore ends the
 // login.
 type cookie struct {
+	login
 	User, Password string // both empty if the browser has not logged in
-	Until          int64  // when the login expires, in Unix seconds
 	WritesUntil    int64  // Unix time until which changes are allowed
+}
+
+// newLogin returns a login that begins now.
+func (h *Handler) newLogin() login {
+	return login{Until: h.now().Add(loginTime).Unix(), ID: mathrand.Uint64()}
+}
+
+// cookieOf returns the contents of the request's cookie. ok is false if there is none, if it is invalid or expired, or
+// if the user has logged out.
+func (h *Handler) cookieOf(r *http.Request) (p cookie, ok bool) {
+	if p, ok = h.cookies.read(r); !ok || h.now().Unix() >= p.Until || h.hasEnded(p.login) {
+		return cookie{}, false
+	}
+	return p, true
 }
 
 // cookieCipher encrypts cookies. All nodes with the same secret can read them.
@@ -54,15 +69,15 @@ func must[T any](v T, err error) T {
 }
 
 // set encrypts p and sends it to the browser.
-func (s cookieCipher) set(w http.ResponseWriter, r *http.Request, p cookie) {
+func (s cookieCipher) set(w http.ResponseWriter, r *http.Request, p cookie, now time.Time) {
 	text := must(json.Marshal(p))
 	c := httpCookie(r)
 	c.Value = base64.RawURLEncoding.EncodeToString(s.aead.Seal(nil, nil, text, nil))
-	c.MaxAge = int(p.Until - time.Now().Unix())
+	c.MaxAge = int(p.Until - now.Unix())
 	http.SetCookie(w, c)
 }
 
-// read returns the contents of the request's cookie. ok is false if there is none, or if it is invalid or expired.
+// read returns the contents of the request's cookie. ok is false if there is none, or if it is invalid.
 func (s cookieCipher) read(r *http.Request) (p cookie, ok bool) {
 	c, err := r.Cookie(cookieName(r))
 	if err != nil {
@@ -73,7 +88,7 @@ func (s cookieCipher) read(r *http.Request) (p cookie, ok bool) {
 		return p, false
 	}
 	text, err := s.aead.Open(nil, nil, sealed, nil)
-	if err != nil || json.Unmarshal(text, &p) != nil || time.Now().Unix() >= p.Until {
+	if err != nil || json.Unmarshal(text, &p) != nil {
 		return cookie{}, false
 	}
 	return p, true

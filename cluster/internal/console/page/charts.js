@@ -12,15 +12,7 @@ let span = 'SECONDS';
 
 // pasts has the samples of each node by its name: {shift, SECONDS: {slot: figures}, MINUTES: {slot: figures}}. A node loses its own samples
 // when it dies, so the page keeps them until they leave the span, also through a reload.
-let pasts = {};
-try {
-  pasts = JSON.parse(sessionStorage[recorded] ?? '{}');
-} catch { /* the browser allows no storage */ }
-addEventListener('pagehide', () => {
-  try {
-    sessionStorage[recorded] = JSON.stringify(pasts); // another release may record other figures
-  } catch { /* there is no room, so the next page begins with the samples of the living nodes */ }
-});
+let pasts = throughReload(recorded, () => pasts) ?? {}; // another release may record other figures
 
 // lacking returns how many samples to ask the nodes for. There are only two answers, so that browsers send the same question.
 const few = 10, isCurrent = (n, unit) => Date.now() - n.collected?.[unit] < (few - 2) * spans[unit].step;

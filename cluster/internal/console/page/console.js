@@ -54,14 +54,18 @@ function decoded(value) {
 const wire = value => decoded(value) ?? {bytes: btoa(value)};
 
 // visible writes characters that are invisible or turn the line around as \x00 or \u202e. With lines it keeps line feeds and tabs.
-const visible = (words, lines) => words.replace(/[\0-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g, c => {
-  if (lines && (c === '\n' || c === '\t')) return c;
-  return c < '\x80' ? {'\n': '\\n', '\r': '\\r', '\t': '\\t'}[c] ?? hexEscape(c) : '\\u' + hex(c.charCodeAt(0), 4);
-});
+const escapeOf = c => c < '\x80' ? {'\n': '\\n', '\r': '\\r', '\t': '\\t'}[c] ?? hexEscape(c) : '\\u' + hex(c.charCodeAt(0), 4);
+const visible = (words, lines) => words.replace(/[\0-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g, c => lines && (c === '\n' || c === '\t') ? c : escapeOf(c));
+
+// withEdges writes the white space at both ends of a text as escapes too.
+function withEdges(words) {
+  const inner = words.trim(), start = words.length - words.trimStart().length, spelled = s => s.replace(/./gs, escapeOf);
+  return spelled(words.slice(0, start)) + inner + spelled(words.slice(start + inner.length));
+}
 
 // readable returns a byte string as a visible text, with \xff for each byte that is not part of a character.
 const character = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
-const readable = (value, lines) => visible(decoded(value) ?? value.replace(character, s => s.length > 1 && decoded(s) || s.replace(/./gs, hexEscape)), lines);
+const readable = (value, lines) => visible(withEdges(decoded(value) ?? value.replace(character, s => s.length > 1 && decoded(s) || s.replace(/./gs, hexEscape))), lines);
 
 // clipped is readable for at most some bytes.
 const clipped = (value, most, lines) => value.length <= most ? readable(value, lines)
@@ -84,6 +88,32 @@ function plain(v) {
 // fields reads lines such as "name:value" of INFO, or the words "name=value" of CLIENT LIST.
 const fields = (list, sign) => Object.fromEntries(list.map(f => [f.slice(0, f.indexOf(sign)), f.slice(f.indexOf(sign) + 1)]));
 
+/* The user's traces */
+
+let forgetting = false;
+
+// throughReload returns what the previous page in this tab has kept under a name. The next page gets the result of current.
+function throughReload(name, current) {
+  addEventListener('pagehide', () => {
+    try {
+      forgetting ? sessionStorage.clear() : sessionStorage[name] = JSON.stringify(current() ?? null);
+    } catch { /* there is no room, so the next page begins without it */ }
+  });
+  try {
+    return JSON.parse(sessionStorage[name]) ?? undefined;
+  } catch { /* there is nothing, or the browser allows no storage */ }
+}
+
+// owner is the user whose data the page holds: '' if the server needs no login, and undefined while the page is clean.
+let owner = throughReload('owner', () => owner);
+
+// startOver replaces the page with a clean one. Its promise never settles, so the caller goes no further.
+function startOver() {
+  forgetting = document.body.hidden = true;
+  location.reload();
+  return new Promise(() => {});
+}
+
 /* The server */
 
 class Refusal extends Error {
@@ -97,10 +127,12 @@ let cookies = 0; // how often the cookie has changed; the answer to an earlier r
 async function post(path, body) {
   const cookie = cookies;
   const r = await fetch('api/' + path, {method: 'POST', body: JSON.stringify(body ?? {})});
+  const current = cookie === cookies, rights = r.headers.get('Duva-Changes'), user = r.headers.get('Duva-User') ?? '';
+  if (current && owner !== undefined && (r.status === 401 || rights && user !== owner)) await startOver();
   if (!r.ok) throw new Refusal(r.status, (await r.text()).trim());
   if (r.status === 204) cookies++;
-  if (cookie === cookies && r.headers.has('Duva-Changes')) {
-    showRights(r.headers.get('Duva-User'), r.headers.get('Duva-Changes'));
+  if (current && rights) {
+    showRights(owner = user, rights);
     $('version').textContent = r.headers.get('Duva-Version');
     inCluster = r.headers.has('Duva-Cluster');
     sharded = r.headers.get('Duva-Sharded') === 'true' || sharded;
@@ -118,7 +150,7 @@ function showRights(user, state) {
   changes = state;
   document.body.classList.toggle('unchangeable', state === 'never');
   $('logout').hidden = !user;
-  $('logout').title = `Logged in as ${decodeURIComponent(user ?? '')}`;
+  $('logout').title = `Logged in as ${decodeURIComponent(user)}`;
   const open = Number(state) > 0, lock = $('lock');
   lock.hidden = false;
   lock.disabled = state === 'never';
@@ -156,7 +188,7 @@ async function unlock(note = '') {
   return true;
 }
 $('lock').onclick = guarded(async () => { if (Number(changes) > 0) { await post('lock'); await run([]); } else await unlock(); });
-$('logout').onclick = guarded(async () => { await post('logout'); pasts = {}; location.reload(); });
+$('logout').onclick = guarded(async () => { await post('logout'); startOver(); });
 
 // guarded returns a function that shows the errors of f.
 function guarded(f) {

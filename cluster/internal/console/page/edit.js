@@ -30,6 +30,8 @@ const action = change => guarded(async () => {
   }
 });
 
+const subjectOf = i => `${clipped(i.key, 200)} in database ${i.db}`;
+
 /* The editor */
 
 const escaped = value => readable(value.replaceAll('\\', '\\\\'), true);
@@ -46,10 +48,15 @@ function unescaped(words) {
 // isPlain reports whether a text area returns these bytes unchanged, and shows all of them. For example, it turns \r\n into \n.
 const isPlain = value => readable(value, true) === decoded(value);
 
-// An input is {node, read}. bytesInput edits a byte string: as text, or with escapes if it has other bytes.
+// An input is {node, read}. bytesInput edits a byte string: as text, or with escapes if it has other bytes. While it has one line, Enter saves the form.
 function bytesInput(title, value = '', rows = 8) {
   const escapes = el('input', {type: 'checkbox', checked: !isPlain(value)});
   const area = el('textarea', {rows, value: escapes.checked ? escaped(value) : decoded(value), ariaLabel: title, spellcheck: false});
+  area.onkeydown = e => {
+    if (e.key !== 'Enter' || e.shiftKey || e.isComposing || rows > 1 && area.value.includes('\n')) return;
+    e.preventDefault();
+    area.form.requestSubmit();
+  };
   const bytesIn = withEscapes => withEscapes ? unescaped(area.value) : raw(area.value);
   escapes.onchange = () => {
     try {
@@ -61,7 +68,7 @@ function bytesInput(title, value = '', rows = 8) {
       $('objection').textContent = e.message;
     }
   };
-  return {node: el('div', {}, el('span', {}, title), area, el('label', {}, escapes, ' Escapes: \\xff is a byte, \\\\ a backslash')), read: () => bytesIn(escapes.checked)};
+  return {node: el('div', {}, el('span', {}, title), area, el('label', {}, escapes, ' Escapes: \\xff is a byte, \\\\ a backslash. Shift+Enter adds a line.')), read: () => bytesIn(escapes.checked)};
 }
 
 // jsonInput edits JSON that is stored without spaces. It shows it indented, and removes only the spaces again.
@@ -85,7 +92,7 @@ function lineInput(title, value, placeholder = '') {
 function edited(i, title, inputs, plan, note = i.ttl >= 0 ? 'The key keeps its TTL.' : '') {
   const box = $('editor'), save = box.querySelector('.main');
   box.querySelector('h2').textContent = title;
-  $('subject').textContent = clipped(i.key, 200);
+  $('subject').textContent = i.type === 'none' ? '' : subjectOf(i);
   $('inputs').replaceChildren(...inputs.map(input => input.node));
   $('promise').textContent = note;
   $('objection').textContent = '';
@@ -197,7 +204,7 @@ function rowActions(i, row) {
     title: possible ? '' : `This ${unit} is too large for the console. Use redis-cli.`, onclick: action(change)}, words);
   return [edit ? button('Edit', row.every(fits), () => edited(i, `Edit the ${unit}`, ...edit(key, row, i))) : '',
     button('Delete', i.type === 'list' ? row.every(fits) : fits(name), async () =>
-      await confirmed(`Delete this ${unit}?`, `The ${title} of ${clipped(i.key, 200)} will be permanently deleted.${i.size === 1 && i.type !== 'stream' ? ' It is the last one, so the key will be deleted too.' : ''}`, 'Delete') &&
+      await confirmed(`Delete this ${unit}?`, `The ${title} of ${subjectOf(i)} will be permanently deleted.${i.size === 1 && i.type !== 'stream' ? ' It is the last one, so the key will be deleted too.' : ''}`, 'Delete') &&
       carryOut(i, remove(key, row)))];
 }
 
@@ -226,6 +233,6 @@ async function originWarning() {
 }
 
 $('delete').onclick = action(async i => {
-  const words = `${clipped(i.key, 200)} in database ${i.db} will be permanently deleted.${await originWarning()}`;
+  const words = `${subjectOf(i)} will be permanently deleted.${await originWarning()}`;
   return await confirmed('Delete this key?', words, 'Delete') && carryOut(i, {commands: [['DEL', wire(i.key)]]});
 });

@@ -13,7 +13,8 @@ async function listIndexes() {
 
 // openIndex shows the definition of an index in the place of a key, with a form for queries.
 async function openIndex(name) {
-  const i = item = {index: name};
+  goTo(0);
+  const i = item = {index: name, db: 0};
   if (search) markOpenKey();
   $('key').textContent = clipped(name, cellBytes);
   $('item').ariaBusy = 'true';

@@ -5,7 +5,7 @@ const held = {keys: 50000, bytes: 16 << 20}; // a search ends when the page has 
 const siblings = 100; // rows of a folder that appear at a time
 const unfolded = 30; // up to this number of keys all folders are open at first
 
-// search is {query, pattern, part, type, db, total: keys of the database at its start, nodes: those still to be searched, scan: the command,
+// search is {query, glob, pattern, part, prefix, type, db, total: keys of the database at its start, nodes: those still to be searched, scan: the command,
 // cursor, count, looked, keys, bytes, about: type and TTL by key, folders: {open, rows} by prefix, notes, busy}
 let search = null;
 
@@ -16,16 +16,19 @@ function goTo(db) {
 }
 
 // link returns a button that opens a key of a reply.
-const link = (key, db = 0) => el('button', {title: text(key), onclick: guarded(async () => { goTo(db); await open(raw(key), db); })}, text(key));
+const link = (key, db = 0) => el('button', {title: text(key), onclick: guarded(async () => { goTo(db); await open(raw(key), db); })}, readable(raw(key)));
 
 // seek shows the keys with a prefix.
 function seek(prefix, db) {
   goTo(db);
-  $('find').elements.match.value = prefix.replace(/[^\0-\x7f]+/g, s => decoded(s) ?? s.replace(/./gs, hexEscape)).replace(/[\0-\x1f\x7f*?[\]\\]/g, hexEscape) + '*';
+  const {match, glob} = $('find').elements;
+  glob.checked = readable(prefix) !== decoded(prefix); // only a pattern has escapes
+  match.value = (glob.checked ? prefix.replace(/[^ -~]|[*?[\]\\]/g, hexEscape) : decoded(prefix)) + '*';
   startSearch();
 }
 
-// offerDatabases lists the databases that have keys, and selects one. A user who may not count keys gets the usual sixteen.
+// offerDatabases lists the databases that have keys, and selects one. The listed keys and the open one are always in that one.
+// A user who may not count keys gets the usual sixteen.
 function offerDatabases(db) {
   const select = $('find').elements.db, counts = databases();
   db ??= select.length ? Number(select.value) : Math.min(...counts?.size ? counts.keys() : [0]);
@@ -34,6 +37,8 @@ function offerDatabases(db) {
   if (titles.join() !== [...select.options].map(o => o.text).join()) select.replaceChildren(...numbers.map((n, i) => el('option', {value: n}, titles[i])));
   select.value = db;
   select.hidden = numbers.length < 2;
+  if (item && item.db !== db) closeKey();
+  if (search && search.db !== db) $('list').replaceChildren();
 }
 
 const keysIn = db => databases() ? databases().get(db)?.keys ?? 0 : null;
@@ -41,22 +46,30 @@ const keysIn = db => databases() ? databases().get(db)?.keys ?? 0 : null;
 // refreshKeys shows keys as soon as the view appears. It repeats a search that was short, so that the list of a small database stays true.
 function refreshKeys() {
   offerDatabases();
-  const {match, db} = $('find').elements;
+  const {db} = $('find').elements;
   if (!search || search.db !== Number(db.value)) return startSearch();
   const small = search.keys.size < stride.keys && (keysIn(search.db) ?? search.looked) <= 10 * stride.keys;
-  if (small && !search.busy && search.query === match.value) return startSearch();
+  if (small && !search.busy && isInForm(search)) return startSearch();
 }
 
-// parseQuery returns the pattern for SCAN. A query with a star is a pattern; any other is a part of the name, in upper or lower case.
-function parseQuery(query) {
-  const bytesIn = (s, f) => s.replace(/\\x([0-9a-f]{2})/gi, (_, digits) => f(String.fromCharCode(parseInt(digits, 16))));
-  const literal = s => s.replace(/[*?[\]\\]/g, '\\$&');
-  if (query.includes('*')) return {pattern: bytesIn(raw(query), literal), part: ''};
-  const part = bytesIn(raw(query), c => c);
-  return {pattern: part ? `*${literal(part).replace(/[a-z]/gi, c => `[${c.toLowerCase()}${c.toUpperCase()}]`)}*` : '*', part};
+// parseQuery returns the pattern for SCAN. Unless the user asks for a glob, a query is literal: a prefix if a star follows, and otherwise a part of
+// the name, in upper or lower case.
+function parseQuery(query, glob) {
+  const part = raw(query), literal = s => s.replace(/[*?[\]\\]/g, '\\$&'), prefix = part.slice(0, -1);
+  if (!part) return {pattern: '*'};
+  if (glob) return {pattern: part.replace(/\\(?:x([0-9a-fA-F]{2})|.)/gs, (all, digits) => digits ? literal(String.fromCharCode(parseInt(digits, 16))) : all)};
+  if (part.endsWith('*')) return {pattern: literal(prefix) + '*', prefix};
+  return {pattern: `*${literal(part).replace(/[a-z]/gi, c => `[${c.toLowerCase()}${c.toUpperCase()}]`)}*`, part};
 }
 
-const newSearch = (query, type, db) => ({query, ...parseQuery(query), type, db, total: keysIn(db), nodes: nodes.filter(n => n.here), scan: sharded ? 'CLUSTERSCAN' : 'SCAN',
+// inForm returns the search in the form, and isInForm reports whether that is s.
+function inForm() {
+  const {match, glob, type, db} = $('find').elements;
+  return {query: match.value, glob: glob.checked, type: type.value, db: Number(db.value)};
+}
+const isInForm = s => Object.entries(inForm()).every(([name, value]) => s?.[name] === value);
+
+const newSearch = ({query, glob, type, db}) => ({query, glob, ...parseQuery(query, glob), type, db, total: keysIn(db), nodes: nodes.filter(n => n.here), scan: sharded ? 'CLUSTERSCAN' : 'SCAN',
   cursor: '0', count: 500, looked: 0, keys: new Set(), bytes: 0, about: new Map(), stale: new Map(), folders: new Map(), notes: new Set()});
 
 let typing = 0;
@@ -65,14 +78,14 @@ function startSearch() {
   clearTimeout(typing);
   if (!nodes.some(n => n.alive)) return; // refreshKeys starts it when the server has answered
   offerDatabases();
-  const {match, type, db} = $('find').elements, old = search;
-  const same = old?.query === match.value && old.type === type.value && old.db === Number(db.value);
-  search = {...newSearch(match.value, type.value, Number(db.value)), ...same && {stale: old.about, folders: old.folders, quiet: true}};
+  const old = search, same = isInForm(old);
+  search = {...newSearch(inForm()), ...same && {stale: old.about, folders: old.folders, quiet: true}};
   if (!same && !purge) $('purged').textContent = '';
   return continueSearch();
 }
 $('find').onsubmit = e => { e.preventDefault(); startSearch(); };
 $('find').oninput = e => {
+  offerDatabases();
   clearTimeout(typing);
   typing = setTimeout(startSearch, e.target.name === 'match' ? 300 : 0);
 };
@@ -147,7 +160,7 @@ function summarize(s) {
   const all = s.pattern === '*' && !s.type, found = plural(s.keys.size, 'key'), complete = !s.nodes.length;
   const progress = s.total ? ` in about ${Math.min(99, Math.ceil(100 * s.looked / s.total))}% of ${short(s.total)}` : ' so far';
   let line = !complete ? (all && s.total > s.keys.size ? `${s.keys.size.toLocaleString('en')} of ${short(s.total)} keys` : found + progress) + (s.busy ? ' …' : '')
-    : s.keys.size ? found : s.notes.size ? '' : all ? (keysIn(s.db) !== null && !databases().size ? 'The server has no keys.' : 'This database has no keys.') : 'No keys found.';
+    : s.keys.size ? found : s.notes.size ? '' : all ? (keysIn(s.db) !== null && !databases().size ? 'The server has no keys.' : 'This database has no keys.') : 'No keys found.' + (!s.glob && /[*?[]/.test(s.prefix ?? s.part) ? ' To use wildcards, select Pattern.' : '');
   if (!complete && isFull(s)) line += '. The console cannot list more, so narrow your search.';
   $('found').textContent = line;
   $('gaps').textContent = [...s.notes].join('\n');

@@ -1,18 +1,9 @@
 // Changes of whole keys: a new key, a copy, another name, and the deletion of all keys of a search.
 
 // showKey shows a key that has just got its name, also in the tree.
-const showKey = (key, db) => Promise.all([open(key, db), search?.db === db && startSearch()]);
+const showKey = (key, db) => Promise.all([open(key, db), startSearch()]);
 
-// nameInput reads the name of a key, which may have any bytes. Enter saves the form, as in a plain input.
-function nameInput(title, key) {
-  const input = bytesInput(title, key, 1);
-  input.node.onkeydown = e => {
-    if (e.key !== 'Enter' || e.ctrlKey || e.metaKey) return;
-    e.preventDefault();
-    e.target.form.requestSubmit();
-  };
-  return input;
-}
+const nameInput = (title, key) => bytesInput(title, key, 1);
 
 function checkedName(key) {
   if (!key) throw new Objection('The key needs a name.');
@@ -44,7 +35,7 @@ function firstValueInput() {
 }
 
 $('create').onclick = guarded(async () => {
-  const i = {key: '', db: 0, type: 'none'}, shown = String(search?.db ?? 0);
+  const i = {key: '', db: 0, type: 'none'}, shown = String(inForm().db);
   const inputs = [nameInput('Name', ''), lineInput('Database', shown), firstValueInput(), lineInput('Time to live', '', '90, 15m, 1d 12h, or empty for none')];
   const plan = (key, db, creation, ttl) => {
     Object.assign(i, {key: checkedName(key), db: checkedDatabase(db)});
@@ -85,13 +76,14 @@ let purge = null; // the deletion under way: a search with {deleted, failed, err
 
 // keysOf describes the keys of a search in words.
 function keysOf(s) {
-  const names = s.part ? ` whose names contain “${readable(s.part)}” (ignoring case)` : s.pattern === '*' ? '' : ` that match ${readable(s.pattern)}`;
+  const names = s.part ? ` whose names contain “${readable(s.part)}” (ignoring case)` : s.prefix ? ` whose names start with “${readable(s.prefix)}”`
+    : s.pattern === '*' ? '' : ` that match ${readable(s.pattern)}`;
   return `${s.type ? typeName(s.type) + ' ' : ''}keys in database ${s.db}${names}`;
 }
 
 $('purge').onclick = guarded(async () => {
   if (purge) return purge.stopped = true;
-  if (search.query !== $('find').elements.match.value) startSearch(); // the user has just typed
+  if (!isInForm(search)) startSearch(); // the user has just typed
   const s = search;
   if (!await unlock()) return;
   const found = `The search found ${plural(s.keys.size, 'key')}${s.nodes.length ? ' so far, and there may be many more' : ''}.`;
@@ -101,8 +93,8 @@ $('purge').onclick = guarded(async () => {
 });
 
 // deleteAll repeats a search from its beginning, and deletes the keys as it finds them.
-async function deleteAll({query, type, db}) {
-  const s = purge = {...newSearch(query, type, db), deleted: 0, failed: 0};
+async function deleteAll(found) {
+  const s = purge = {...newSearch(found), deleted: 0, failed: 0};
   $('purge').textContent = 'Stop';
   $('purge').classList.add('running');
   try {

@@ -28,11 +28,11 @@ function lines(v, indent = '') {
   if (typeof v === 'number') return Number.isInteger(v) ? `(integer) ${v}` : `(double) ${v}`;
   if (typeof v === 'boolean') return `(${v})`;
   if (v.error !== undefined) return `(error) ${v.error}`;
-  if (/^(OK|PONG|QUEUED)$/.test(v)) return v;
-  if (!Array.isArray(list)) return indent || !/\n/.test(v) ? v.cut ? text(v) : `"${text(v)}"` : text(v, true).replaceAll('\\r', '');
+  if (!indent && ['OK', 'PONG', 'QUEUED'].includes(v)) return v;
+  if (!Array.isArray(list)) return indent || !/\n/.test(v) ? v.cut ? text(v) : `"${text(v)}"` : readable(raw(v), true);
   if (!list.length) return pairs ? '(empty map)' : '(empty array)';
   const width = String(list.length).length, inner = indent + ' '.repeat(width + 2);
-  return list.map((e, i) => (i ? indent : '') + String(i + 1).padStart(width) + (pairs ? `# ${lines(e[0], inner)} => ${lines(e[1], inner)}` : `) ${lines(e, inner)}`)).join('\n');
+  return list.map((e, i) => (i ? indent : '') + String(i + 1).padStart(width) + (pairs ? `# ${lines(e[0], inner)}\x20=> ${lines(e[1], inner)}` : `) ${lines(e, inner)}`)).join('\n');
 }
 
 const past = []; // the last 200 commands
@@ -43,26 +43,53 @@ let selected = 0; // the database of the shell
 const fleeting = /^(multi|exec|discard|watch|unwatch|auth|hello .+|reset|quit|readonly|readwrite|asking|client (setname|setinfo|no-evict|no-touch|caching))( |$)/;
 
 // In a cluster these commands concern only the node that runs them. Those of ofShards do so only if the cluster is sharded.
-const ofNode = new RegExp('^(info|role|save|bgsave|bgrewriteaof|lastsave|shutdown|debug|(config|slowlog|commandlog|latency|hotkeys|health|import|origin) (?!help|sql)\\S+|' +
+const ofNode = new RegExp('^(info|role|save|bgsave|bgrewriteaof|lastsave|shutdown|debug|(config|slowlog|commandlog|latency|hotkeys|health|import) (?!help)\\S+|origin (list|remove)|' +
   'client (list|kill|pause|unpause|unblock)|memory (doctor|stats|purge|malloc-stats)|acl (log|save)|script (kill|exists)|function (kill|stats)|' +
   'cluster (reset|failover|replicate|saveconfig|myid|myshardid|links|countkeysinslot|getkeysinslot|slot-stats))( |$)');
 const ofShards = /^(dbsize|keys|scan|randomkey|flushall|flushdb|memory survey|script (load|flush)|pubsub (?!help)\S+|(eval|evalsha|fcall)(_ro)? \S+ 0)( |$)/;
 
-// concernsOneNode reports whether a command would leave out the other nodes.
-function concernsOneNode(command) {
-  const start = command.slice(0, 3).map(w => text(w).toLowerCase().replace(/\s/g, '_')).join(' ');
-  return inCluster && (ofNode.test(start) || sharded && ofShards.test(start));
+let shared; // the settings that CONFIG SET changes on all nodes
+
+async function lookAtSettings() {
+  await look();
+  shared = await (await post('shared')).json();
+  offerNodes();
 }
 
-// offerNodes says that the command on the line concerns one node, and lets the user choose which.
+// reachOf returns {local: the command would leave out the other nodes, note: what it does to them nevertheless}.
+function reachOf(command) {
+  const all = command.map(w => text(w).toLowerCase().replace(/\s/g, '_')), start = all.slice(0, 3).join(' ');
+  if (!inCluster || !shared) return {};
+  if (!start.startsWith('config set ')) return {local: ofNode.test(start) || sharded && ofShards.test(start)};
+  const names = all.filter((_, i) => i && i % 2 === 0), own = names.filter(name => !shared.includes(name));
+  const notes = names.map(name => shared.includes(name) ? `${name} applies to all nodes.`
+    : name === 'maxmemory' ? 'Nodes with the same keys obey the lowest maxmemory among them: a lower value affects them all, and a higher one is needed on each.' : '');
+  const note = notes.filter(n => n).join(' ');
+  return {local: own.length > 0, note: note && [note, ...own.map(name => `${name} is set per node.`)].join(' ')};
+}
+
+// offerNodes says which nodes the command on the line concerns. If that is one, it lets the user choose which.
 function offerNodes() {
   const select = $('on'), choices = [...nodes.map(n => [n.here ? '' : n.id, n.name + (n.here ? ' (this node)' : '')]), ...nodes.length > 1 ? [['*', 'all nodes']] : []];
-  $('scope').hidden = !concernsOneNode(words($('command').value) ?? []);
-  if (choices.map(c => c[0]).join() === [...select.options].map(o => o.value).join()) return;
-  select.replaceChildren(...choices.map(([value, title]) => el('option', {value}, title)));
-  select.value = '';
+  if (choices.map(c => c[0]).join() !== [...select.options].map(o => o.value).join()) {
+    select.replaceChildren(...choices.map(([value, title]) => el('option', {value}, title)));
+    select.value = '';
+  }
+  const {local, reach} = routeOf(words($('command').value) ?? []);
+  $('scope').hidden = !reach;
+  $('scope').firstChild.textContent = '▲ ' + reach;
+  select.parentNode.hidden = !local;
 }
 $('command').addEventListener('input', offerNodes);
+$('on').oninput = offerNodes;
+
+// routeOf returns the nodes that are to run a command, and a sentence about its reach.
+function routeOf(command) {
+  const {local, note} = reachOf(command), here = nodes.filter(n => n.here), choice = local ? $('on').value : '';
+  const targets = choice === '*' ? [...nodes.filter(n => !n.here), ...here] : choice ? nodes.filter(n => n.id === choice) : here; // SHUTDOWN ends this node last
+  const reach = note || (!local ? '' : choice === '*' ? 'This command runs on every node, one at a time.' : `This command applies only to node ${targets[0]?.name}, not the whole cluster.`);
+  return {targets, local, reach};
+}
 
 function print(...parts) {
   $('out').append(...parts);
@@ -74,7 +101,7 @@ $('line').onsubmit = guarded(async e => {
   e.preventDefault();
   const line = $('command').value.trim(), command = words(line);
   if (!line) return;
-  if (!nodes.length) await look();
+  if (!shared) await lookAtSettings();
   if (!command) return void ($('hint').textContent = 'A closing quotation mark is missing.');
   if (line !== past.at(-1)) past.push(line);
   place = past.splice(0, past.length - 200) && past.length;
@@ -85,10 +112,8 @@ $('line').onsubmit = guarded(async e => {
   if (fleeting.test(argument === undefined ? name : `${name} ${argument}`)) {
     return print(el('pre', {className: 'bad'}, lines({error: 'ERR this command needs a connection of its own, for example that of redis-cli'})));
   }
-  const here = nodes.filter(n => n.here), local = concernsOneNode(command), choice = local ? $('on').value : '';
-  const targets = choice === '*' ? [...nodes.filter(n => !n.here), ...here] : choice ? nodes.filter(n => n.id === choice) : here; // SHUTDOWN ends this node last
-  const reach = !local ? '' : choice === '*' ? 'This command runs on every node, one at a time.' : `This command applies only to node ${targets[0]?.name}, not the whole cluster.`;
-  if (local) print(el('small', {className: 'warning'}, reach));
+  const {targets, local, reach} = routeOf(command);
+  if (reach) print(el('small', {className: 'warning'}, reach));
   const options = {db};
   for (const n of targets) {
     const result = await runAsking(n, command, options, reach);
@@ -96,7 +121,7 @@ $('line').onsubmit = guarded(async e => {
       selected = Number(argument);
       prompt.textContent = selected ? `[${selected}]>` : '>';
     }
-    print(el('pre', {className: result.reply?.error ? 'bad' : ''}, lines(result.reply)), el('small', {}, (local ? `${n.name}, ` : '') + micros(result.us)));
+    print(el('pre', {className: result.reply?.error ? 'bad' : ''}, result.verbatim ? visible(result.reply.replaceAll('\r\n', '\n'), true) : lines(result.reply)), el('small', {}, (local ? `${n.name}, ` : '') + micros(result.us)));
     if (/^(LOCKED|CONFIRM) /.test(result.reply?.error)) break;
   }
 });

@@ -21,7 +21,7 @@ const pairs = list => list.flatMap((v, i) => i % 2 ? [] : [[raw(v), raw(list[i +
 const timeIn = id => (ms => ms > 1e11 && ms < 1e14 ? `${new Date(ms).toLocaleDateString('sv')} ${clock(ms)}` : '')(parseInt(id)); // clients may choose other ids than times
 const afterLastID = (r, at, count) => r.length < count ? null : '(' + r.at(-1)[0];
 const entries = (name, first, last) => ({size: 'XLEN', page: (key, at, count) => [name, key, at || first, last, 'COUNT', String(count)], next: afterLastID, unit: 'entry',
-  hint: 'Part of an ID, time or field', columns: ['ID', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields).map(f => f.join(': ')).join('\n')])});
+  hint: 'Part of an ID, time or field', columns: ['ID', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields).map(f => f.map(s => s.replace(/^[\t-\r ]|[\t-\r ]$/g, escapeOf)).join(': ')).join('\n')])});
 
 // pendingEntries is such a row for the entries that a group has received and not acknowledged.
 const pendingEntries = group => ({page: (key, at, count) => ['XPENDING', key, group, at || '-', '+', String(count)], next: afterLastID, unit: 'pending entry', fixed: true,
@@ -31,10 +31,10 @@ const pendingEntries = group => ({page: (key, at, count) => ['XPENDING', key, gr
 const types = {
   __proto__: null,
   string: {size: 'STRLEN', ...byIndex('GETRANGE')},
-  list: {size: 'LLEN', ...byIndex('LRANGE'), unit: 'element', hint: 'Part of an element, or a pattern with *', columns: ['Index', 'Element'], rows: (r, at) => r.map((v, i) => [at + i, raw(v)])},
-  zset: {size: 'ZCARD', ...byIndex('ZRANGE', 'WITHSCORES'), unit: 'member', hint: 'Part of a member, or a pattern with *', columns: ['Score', 'Member'], rows: r => r.map(([member, score]) => [score, raw(member)])},
-  hash: {size: 'HLEN', ...byCursor('HSCAN'), unit: 'field', hint: 'Part of a field or value, or a field pattern with *', columns: ['Field', 'Value'], rows: r => pairs(r[1])},
-  set: {size: 'SCARD', ...byCursor('SSCAN'), unit: 'member', hint: 'Part of a member, or a pattern with *', columns: ['Member'], rows: r => r[1].map(v => [raw(v)])},
+  list: {size: 'LLEN', ...byIndex('LRANGE'), unit: 'element', hint: 'Part of an element, or a prefix and *', columns: ['Index', 'Element'], rows: (r, at) => r.map((v, i) => [at + i, raw(v)])},
+  zset: {size: 'ZCARD', ...byIndex('ZRANGE', 'WITHSCORES'), unit: 'member', hint: 'Part of a member, or a prefix and *', columns: ['Score', 'Member'], rows: r => r.map(([member, score]) => [score, raw(member)])},
+  hash: {size: 'HLEN', ...byCursor('HSCAN'), unit: 'field', hint: 'Part of a field or value, or a field prefix and *', columns: ['Field', 'Value'], rows: r => pairs(r[1])},
+  set: {size: 'SCARD', ...byCursor('SSCAN'), unit: 'member', hint: 'Part of a member, or a prefix and *', columns: ['Member'], rows: r => r[1].map(v => [raw(v)])},
   stream: entries('XREVRANGE', '+', '-'),
 };
 
@@ -48,9 +48,10 @@ const layoutOf = i => i.layouts?.[i.form] ?? types[i.type];
 let item = null;
 
 // open shows a key. After an edit it gets the trail, the form and the query that it had.
-async function open(key, db, {trail = [0], form, query = ''} = {}) {
+async function open(key, db, {trail = [0], form, query = '', glob} = {}) {
   if (!query) $('within').firstElementChild.value = '';
-  const i = {key, db, trail, form, query}, again = item?.key === key && item.db === db, name = wire(key);
+  const i = {key, db, trail, form, query, glob}, again = item?.key === key && item.db === db, name = wire(key);
+  offerDatabases(db);
   item = i;
   if (search) markOpenKey();
   $('key').textContent = clipped(key, cellBytes) || '(empty name)';
@@ -85,6 +86,13 @@ async function open(key, db, {trail = [0], form, query = ''} = {}) {
   await noteKey(key, db, type, i.ttl);
 }
 $('reload').onclick = guarded(() => open(item.key, item.db, item));
+
+function closeKey() {
+  item = null;
+  $('key').textContent = 'No key selected';
+  $('trouble').textContent = '';
+  clearValue('Select a key to see its value.');
+}
 
 function clearValue(facts) {
   $('facts').textContent = facts;
@@ -136,14 +144,14 @@ let typingWithin = 0;
 $('within').oninput = $('within').onsubmit = e => {
   e.preventDefault();
   clearTimeout(typingWithin);
-  typingWithin = setTimeout(() => restart({query: $('within').firstElementChild.value}), e.type === 'input' ? 300 : 0);
+  typingWithin = setTimeout(() => restart({query: $('within')[0].value, glob: $('within')[1].checked}), e.type === 'input' ? 300 : 0);
 };
 
 // searchIn returns the pattern with which the server finds the rows of a query, or else the test with which the page does. The server can
 // only search the members of a set and the fields of a hash. A row that is too long to be read may match, so it is shown.
 function searchIn(i) {
   if (!i.query) return {passes: () => true};
-  const {pattern, part} = parseQuery(i.query);
+  const {pattern, part} = parseQuery(i.query, i.glob);
   if (i.type === 'set' || i.type === 'hash' && !part) return {match: pattern, passes: () => true};
   const glob = globTest(pattern);
   return {passes: row => row.some(cell => cell.cut || typeof cell === 'string' && glob(cell))};

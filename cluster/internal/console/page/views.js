@@ -3,7 +3,7 @@
 // lookAtKeys does not let the keys wait for the other nodes, once the page knows them.
 const lookAtKeys = () => nodes.some(n => n.alive) ? Promise.all([refreshKeys(), listIndexes(), look()]) : look().then(() => Promise.all([refreshKeys(), listIndexes()]));
 
-const refresh = {overview: [1200, look], keys: [5000, lookAtKeys], clients: [5000, async () => { await look(); await clients(); }], shell: [10000, look]};
+const refresh = {overview: [1200, look], keys: [5000, lookAtKeys], clients: [5000, async () => { await look(); await clients(); }], shell: [10000, lookAtSettings]};
 let timer = 0, round = 0;
 
 // turnTo makes a view the visible one. The shell takes the focus when it appears, but not on each refresh.

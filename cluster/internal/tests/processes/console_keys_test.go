@@ -99,11 +99,18 @@ func TestBrowserFindsKeys(t *testing.T) {
 	b.await(treeIs("user:", "9:", "Mail", "name", "10:name", "(empty)", `b\xffin[0]`))
 	b.click("#list button", "user:")
 	b.await(treeIs("user:", "(empty)", `b\xffin[0]`))
-	for query, rows := range map[string][]string{"mAIL": {"user:9:Mail"}, `\xffin[`: {`b\xffin[0]`}, "user:??:*": {"user:10:name"}, "nothing": nil} {
+	for query, rows := range map[string][]string{"mAIL": {"user:9:Mail"}, "in[": {`b\xffin[0]`}, "nothing": nil} {
+		b.fill("#find input", query)
+		b.await(treeIs(rows...))
+	}
+	b.choosePattern("#find", true)
+	for query, rows := range map[string][]string{`*\xffin\[*`: {`b\xffin[0]`}, "user:??:*": {"user:10:name"}} {
 		b.fill("#find input", query)
 		b.await(treeIs(rows...))
 	}
 
+	b.choosePattern("#find", false)
+	b.fill("#find input", "")
 	b.reload()
 	b.await("document.querySelector('[name=db]').length === 2")
 	b.fill("[name=db]", "3")
