@@ -102,6 +102,22 @@ func TestAnUncacheableValueCanBeWrittenThrough(t *testing.T) { // origin:O2
 			p.Wait()
 		}
 		assert.Regexp(t, `^t\d+zzzzz$`, w.Origin.Values["row:e"], "no write may build on an outdated value")
+
+		// The second writer's own load reads the value before the first writer deletes it, and ends afterward.
+		w.Origin.Values["row:f"] = "old"
+		w.Origin.Once = func(key string) []byte {
+			if value, ok := w.Origin.Values[key]; ok {
+				return []byte(value)
+			}
+			return nil
+		}
+		w.Origin.Fault = func(key string) (time.Duration, error) {
+			return time.Duration(w.Origin.Loads[key]) * 100 * time.Millisecond, nil
+		}
+		first := w.Pipeline(words("GETDEL row:f"))
+		w.RunFor(50 * time.Millisecond)
+		assert.Equal(t, ":1", do("APPEND row:f z"))
+		assert.Equal(t, []string{`"old"`}, first.Wait())
 	})
 }
 
