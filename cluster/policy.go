@@ -37,7 +37,8 @@ func (a *memberActor) policies() []settings.Peer {
 		if member.ID == a.self() {
 			p.Policy, p.Current = a.m.Node.Config().MaxMemoryPolicy, true
 		} else {
-			p.Policy, p.Current = a.neighbours.Policy(member.ID, a.now())
+			heard, current := a.neighbours.Policy(member.ID, a.now())
+			p.Policy, p.Current = config.Policy(heard), current
 		}
 	}
 	return all
@@ -54,7 +55,7 @@ func (a *memberActor) keepPolicies() {
 
 // announcePolicy sends this node's settings to the members that don't know its policy yet.
 func (a *memberActor) announcePolicy() {
-	a.sendSettings(a.neighbours.AnnouncePolicy(a.known(), a.m.Node.Config().MaxMemoryPolicy))
+	a.sendSettings(a.neighbours.AnnouncePolicy(a.known(), string(a.m.Node.Config().MaxMemoryPolicy)))
 }
 
 // limitEviction keeps the server from evicting keys that any member's policy protects.
@@ -80,16 +81,20 @@ func (a *memberActor) storePolicies() {
 	}
 }
 
-// withStrictestPolicy adds an unreachable member to the differences if its policy limits this node's evictions.
+// withStrictestPolicy marks a difference in policies that limits evictions, and adds one for an unreachable member.
 func (a *memberActor) withStrictestPolicy(all []findings.Difference) []findings.Difference {
 	own, strictest := a.m.Node.Config().MaxMemoryPolicy, a.settings.strictest
 	id, _ := parseID(strictest.node)
 	member := a.topo.Member(id)
-	listed := slices.ContainsFunc(all, func(d findings.Difference) bool { return d.Setting == settings.Policy })
-	if listed || member == nil || strictest.policy.Protection() <= own.Protection() {
+	if i := slices.IndexFunc(all, func(d findings.Difference) bool { return d.Setting == settings.Policy }); i >= 0 {
+		all[i].LimitsEviction = config.Policy(all[i].Other).Protection() != own.Protection()
+		return all
+	}
+	if member == nil || strictest.policy.Protection() <= own.Protection() {
 		return all
 	}
 	return append(all, findings.Difference{
 		Setting: settings.Policy, Own: string(own), Other: string(strictest.policy), Nodes: []string{member.Client},
+		LimitsEviction: true,
 	})
 }

@@ -218,7 +218,7 @@ func (m *Member) hearSettings(from raft.NodeID, body []byte) {
 	m.fromOutside(answered{func(a *memberActor) {
 		before, _ := a.neighbours.Policy(from, a.now())
 		a.neighbours.HearSettings(from, values, a.now())
-		if string(before) != values[settings.Policy] {
+		if before != values[settings.Policy] {
 			a.limitEviction()
 		}
 	}})

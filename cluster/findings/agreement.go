@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"duva/config"
 )
 
 // Difference describes a setting that must match on all nodes, but that differs between this node and others.
@@ -14,6 +12,8 @@ type Difference struct {
 	Setting    string
 	Own, Other string   // the values on this node and on the first of Nodes
 	Nodes      []string // addresses; at least one
+
+	LimitsEviction bool // the values are eviction policies that protect different keys
 }
 
 // Rivals holds the addresses of the nodes in the join setting that belong to other clusters.
@@ -34,8 +34,7 @@ var settingsDiffer = rule{id: "settings-differ", severity: Warning, after: 10 * 
 		}
 		for _, d := range f.Cluster.Differences {
 			effect := "The cluster may behave differently after a failover"
-			own, other := config.Policy(d.Own), config.Policy(d.Other)
-			if d.Setting == "maxmemory-policy" && own.Protection() != other.Protection() {
+			if d.LimitsEviction {
 				effect = "The policy that evicts least applies to all nodes"
 			}
 			meaning := fmt.Sprintf("%s, because %s is %s here but %s on %s", effect,

@@ -3,6 +3,7 @@ package netio
 import (
 	"io"
 
+	"duva/cluster/internal/level"
 	"duva/cluster/netio/internal/admincli"
 	"duva/config"
 )
@@ -21,7 +22,7 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 func HealthCheck(cfg *config.Config) error { return admincli.HealthCheck(cfg) }
 
 // NotePolicies makes --check report eviction policies that differ in the running cluster that cfg belongs to.
-func NotePolicies(cfg *config.Config) { admincli.NotePolicies(cfg) }
+func NotePolicies(cfg *config.Config) { admincli.NotePolicies(cfg, level.Policies) }
 
 // Scale prepares a running cluster to consist of the nodes in --scale-to, and prints its progress. If it fails, the
 // operator must not stop any node yet, but can safely run it again.

@@ -9,7 +9,6 @@ import (
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/topology"
-	"duva/config"
 	"duva/raft"
 )
 
@@ -26,13 +25,13 @@ type heardSettings struct {
 
 // announcement identifies the eviction policy that a node was last sent, and the connection that carried it.
 type announcement struct {
-	policy config.Policy
+	policy string
 	link   uint64
 }
 
 // AnnouncePolicy returns the connected members that have not been sent this node's eviction policy on their current
 // connection. The caller must send them its settings.
-func (t *Table) AnnouncePolicy(f groups.Facts, own config.Policy) (receivers []raft.NodeID) {
+func (t *Table) AnnouncePolicy(f groups.Facts, own string) (receivers []raft.NodeID) {
 	for _, member := range f.Topology.Members {
 		if member.ID == f.Self || !t.Linked(member.ID) || member.Highest < level.ComparedSettings {
 			continue
@@ -47,12 +46,12 @@ func (t *Table) AnnouncePolicy(f groups.Facts, own config.Policy) (receivers []r
 }
 
 // Policy returns the eviction policy that a node has last sent, or "". It is current if the node is still responding.
-func (t *Table) Policy(id raft.NodeID, now time.Duration) (policy config.Policy, current bool) {
+func (t *Table) Policy(id raft.NodeID, now time.Duration) (policy string, current bool) {
 	n := t.known[id]
 	if n == nil {
 		return "", false
 	}
-	policy = config.Policy(n.settings.values[settings.Policy])
+	policy = n.settings.values[settings.Policy]
 	return policy, policy != "" && now < n.settings.until && n.heardLately(now)
 }
 

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/level"
 	"duva/config"
 	"duva/resp"
 )
@@ -17,12 +16,13 @@ const questionTime = 2 * time.Second
 
 // NotePolicies makes --check report that an upgrade will restrict evictions, because the policies in the running
 // cluster differ. No file has the policies of a sharded or in-memory cluster, so it asks the server that is running
-// with cfg, and the members that this server lists. It ignores nodes that don't answer.
-func NotePolicies(cfg *config.Config) {
+// with cfg, and the members that this server lists. It ignores nodes that don't answer, and a cluster that has
+// reached the feature level upgraded.
+func NotePolicies(cfg *config.Config, upgraded int) {
 	own := func() (net.Conn, error) { return dialOwn(cfg) }
 	_, rest, _ := strings.Cut(string(question(cfg, own, "INFO", "cluster").Text), "cluster_level:")
 	number, _, _ := strings.Cut(rest, "\r")
-	if present, err := strconv.Atoi(number); err != nil || present >= level.Policies {
+	if present, err := strconv.Atoi(number); err != nil || present >= upgraded {
 		return
 	}
 	addresses := memberAddresses(string(question(cfg, own, "CLUSTER", "MEMBERS").Text))
