@@ -238,17 +238,11 @@ func (n *Node) sharesAllSettings() bool { return n.ports.Settings != nil && n.be
 // get the command then.
 func (c *Client) shareSettings(call *cache.Call) bool {
 	n := c.node
-	if n.ports.Settings == nil || !n.beganReplicated() && !n.layout.HasHome() {
-		return false
-	}
 	var names []string
 	for pair := range slices.Chunk(call.Args[2:], 2) {
 		names = append(names, string(pair[0]))
 	}
-	values := settings.Values(n.Config().Shared(names...))
-	if !n.beganReplicated() {
-		values = values.Sharded()
-	}
+	values := n.sharedAmong(n.Config().Shared(names...))
 	if len(values) == 0 {
 		return false
 	}
