@@ -86,6 +86,7 @@ type Save struct {
 	Snap     *Snap
 	Doubt    *Doubt
 	Drop     uint64 // if not 0, delete the replica; the node never uses ids up to this one again
+	Sync     bool   // Flush syncs under every policy; this is not stored
 	Hard     Hard
 }
 

@@ -63,6 +63,7 @@
 //   - A removed replica cannot disturb the group. Ids are never reused.
 //   - A leader without a majority resigns within Options.ElectionMax. A node that returns does not disturb a leader
 //     with a majority.
+//   - Slow disks alone do not stop a leader's reads. It only hands over to a majority whose disks work: see stall.go.
 //   - Every list has a limit. It is documented at its option or constant.
 //
 // # Roles

@@ -139,7 +139,7 @@ type DiskEvent uint8
 
 const (
 	DiskWell    DiskEvent = iota + 1 // writes are fast again after DiskStalled
-	DiskStalled                      // a write takes longer than Options.DiskStall: leaders transfer the leadership, followers stay
+	DiskStalled                      // a write takes longer than Options.DiskStall; see stall.go
 	DiskFull                         // there is no room for another segment: leaders refuse writes and transfer the leadership
 	DiskRoom                         // there is room again after DiskFull
 	DiskDamaged                      // entries or a snapshot of this replica are damaged: it halts and has to be replaced

@@ -13,7 +13,9 @@ type leadership struct {
 	quorumSent Time             // when that round was sent; 0: there is none yet
 
 	reached  Index // the commit index at progress
-	progress Time  // the latest heartbeat at which the commit index had risen, or all entries were committed
+	progress Time  // the latest heartbeat at which the commit index had risen or had reason not to
+
+	stalledAt Time // when its disk stalled; 0: it works
 
 	catchUpAt Time // when the spares get what is withheld from them; 0: nothing is
 	caughtUp  Time // when they last did
@@ -61,7 +63,7 @@ func (m *Machine) wakeLeader() {
 	switch {
 	case !m.alone() && m.now > max(m.lead.since, m.lead.quorumSent)+m.cfg.ElectionMax+m.grace || m.whim(WhimStepDown):
 		m.resign() // a majority may follow another leader by now (CheckQuorum)
-	case m.stalled():
+	case m.outdone():
 		m.handOver()
 	case m.blocked():
 		m.leaves = m.now + leavesFor
@@ -90,12 +92,12 @@ const blockedFor = 5
 // machines disagree about the greatest length of a packet.
 func (m *Machine) blocked() bool {
 	l := &m.lead
-	if m.now < l.progress+blockedFor*m.cfg.OutcomeTimeout {
+	if m.commit != l.reached || m.now < l.progress+blockedFor*m.cfg.OutcomeTimeout {
 		return false
 	}
 	able := 0
 	for i := range l.peers {
-		if p := &l.peers[i]; p.voter && !p.lost && !p.unfit && p.doubt == NoDoubt && p.match >= m.commit && m.now < p.roundSent+m.cfg.ElectionMax {
+		if p := &l.peers[i]; m.couldLead(p) && p.match >= m.commit {
 			able++
 		}
 	}
@@ -108,7 +110,7 @@ func (m *Machine) blocked() bool {
 // probed with its next answer.
 func (m *Machine) beat() {
 	m.lead.nextBeat = (m.now/m.cfg.Heartbeat + 1) * m.cfg.Heartbeat
-	if l := &m.lead; m.commit != l.reached || m.commit == m.log.last {
+	if l := &m.lead; m.commit != l.reached || m.commit == m.log.last || m.stalled() {
 		l.reached, l.progress = m.commit, m.now
 	}
 	idle := m.log.last == m.disk.tail
@@ -155,7 +157,8 @@ func (m *Machine) beginRound(all bool) {
 // sendRound sends a heartbeat with the newest round.
 func (m *Machine) sendRound(p *peer) {
 	p.lag.round = m.lead.round
-	idle := len(m.reads.list) == 0 && p.match == m.log.last && !m.grantsLeases() // nobody waits for the answer
+	// If the leader is idle, nobody waits for the answer.
+	idle := len(m.reads.list) == 0 && p.match == m.log.last && !m.grantsLeases() && !m.stalled()
 	m.send(p.id, p.node, &Message{
 		Kind: MsgHeartbeat, Round: m.lead.round, Commit: min(m.commit, p.match),
 		Prev: m.goalFor(p), Match: m.advertised(), Granted: idle,
@@ -265,6 +268,9 @@ func (m *Machine) onHeartbeatResp(msg *Message) {
 		return
 	}
 	m.roundAnswered(p, msg.Round)
+	if m.noteTrial(p, msg); m.outdone() {
+		m.handOver()
+	}
 	p.full = msg.Unsure
 	p.room = uint64(msg.Match)
 	m.noteRebuild(p, msg.Subject == p.id)

@@ -21,6 +21,7 @@ type Machine struct {
 	unanswered unanswered
 	reads      readQueue
 	transfer   transfer
+	trial      trial
 
 	electionAt Time // when a follower starts an election, or a candidate the next one
 	contact    Time // when the last message from a leader came
@@ -230,6 +231,7 @@ func (m *Machine) emit() {
 	m.watchTransfer()
 	m.sealWhenComplete()
 	if m.role == Leader {
+		m.followStall()
 		m.advanceRebuilds()
 		m.chooseSpares()
 	}
@@ -258,7 +260,7 @@ func (m *Machine) emit() {
 // goroutine that runs a Step had to enlarge its stack once more.
 func (m *Machine) send(to ReplicaID, node NodeID, msg *Message, after Seq) {
 	msg.Fence, msg.From, msg.To, msg.Node, msg.Life, msg.Term = m.fence, m.self, to, m.node, m.life, m.term
-	msg.Doubt, msg.Unfit = m.doubt.Kind, m.unfit() || m.stops
+	msg.Doubt, msg.Unfit = m.doubt.Kind, m.unfit() || m.stops || m.failsTrial()
 	after = max(after, m.disk.promised)
 	if after <= m.disk.saved {
 		after = 0

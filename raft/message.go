@@ -71,7 +71,7 @@ type Message struct {
 	Granted  bool   // PreVoteResp, VoteResp, AppendResp, SnapResp: yes; ReadIndexResp: Match is valid; Heartbeat(Resp): the answer may leave later; TimeoutNow: see roomier
 	Unsure   bool   // PreVoteResp: yes, but the sender may have forgotten entries; HeartbeatResp: its disk is full
 	Doubt    DoubtKind
-	Unfit    bool // the sender cannot lead now: see Machine.unfit
+	Unfit    bool // the sender cannot lead now: see Machine.unfit and stall.go
 	Force    Term // Vote: the leader of this term asked the sender to take over; 0: no leader did
 
 	Entries []Entry   // Append; valid until the sender's next Step

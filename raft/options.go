@@ -8,7 +8,7 @@ type Options struct {
 	ElectionMax Time // 300 ms: an election timeout is drawn from [ElectionMin, ElectionMax)
 
 	OutcomeTimeout Time // 1 s: a proposal that is still undecided then ends with Unknown, a read with Expired; long proposals get more
-	DiskStall      Time // 1 s: a leader transfers the leadership if one of its Saves takes longer
+	DiskStall      Time // 1 s: the disk counts as stalled if a Save takes longer; see stall.go
 	Unsure         Time // 3 s: a replica in Tail doubt that has had no leader for this long offers its log for an agreement
 
 	Window      int // 2, at most 8: unanswered Append messages for each peer, but 2 if one is long; further entries wait

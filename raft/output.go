@@ -45,6 +45,7 @@ type Save struct {
 	History  []Run    // with Snap: the history up to there, for Boot.History; it never changes
 	Doubt    *Doubt
 	Drop     bool // the replica was removed for ever: delete its state, and keep Tombstone
+	Sync     bool // sync even under a weak fsync policy, because the machine is timing the disk
 	Hard     Hard
 
 	Tombstone ReplicaID // with Drop: ids up to this one never live here again

@@ -61,6 +61,7 @@ type peer struct {
 	lag  lagging
 
 	lease grantedLease
+	trial trialReport
 
 	tip tip
 	fed Time // when it last acknowledged new entries or chunks, or its stream began

@@ -135,6 +135,7 @@ func (m *Machine) onSaved(seq Seq) {
 		m.voteTook = min(m.now-d.waiting, m.cfg.DiskStall)
 		m.resetElection() // the vote or the request for votes leaves only now
 	}
+	m.endTrial(seq)
 	d.saved = seq
 	d.waiting = m.now
 	n := 0
@@ -184,13 +185,12 @@ func (m *Machine) stalled() bool {
 	return d.stalled || d.seq > d.saved && m.now >= d.waiting+m.cfg.DiskStall+m.grace
 }
 
-// onDisk handles news of the disk. A leader that cannot write transfers the leadership, at once or with its next
-// heartbeat. Followers stay followers.
+// onDisk handles news of the disk. A leader that cannot write looks for a successor at its next heartbeat.
+// Followers stay followers.
 func (m *Machine) onDisk(e DiskEvent) {
 	switch e {
 	case DiskStalled:
 		m.disk.stalled = true
-		m.handOver()
 	case DiskFull:
 		m.disk.full = true
 	case DiskBusy:

@@ -452,14 +452,14 @@ var handOvers = []scenario{
 			w.level()
 		}
 	}},
-	{"raft:D9 raft:D12 the living one of two followers takes over", func(t *testing.T) {
-		for _, e := range []DiskEvent{DiskFull, DiskStalled} {
+	{"raft:D9 raft:D12 a living follower takes over", func(t *testing.T) {
+		for e, voters := range map[DiskEvent]int{DiskFull: 3, DiskStalled: 5} { // a stalled disk stores no vote
 			for _, since := range []Time{0, 1000 * Millisecond} {
 				for dead := range 2 {
-					w := newWorld(t, plan{voters: 3, seed: 2})
+					w := newWorld(t, plan{voters: voters, seed: 2})
 					l := w.settled()
 					w.run(100 * Millisecond)
-					w.nodes[(l.i+1+dead)%3].crash(0)
+					w.nodes[(l.i+1+dead)%voters].crash(0)
 					w.run(since)
 					at := w.now
 					l.step(Input{Kind: InDisk, Disk: e})
@@ -525,12 +525,17 @@ var handOvers = []scenario{
 		w.run(100 * Millisecond)
 		slow := w.nodes[(l.i+1)%3]
 		w.nodes[(l.i+2)%3].crash(0)
-		slow.fsync = 500 * Millisecond
+		recovers := w.now + 500*Millisecond
+		w.latency = func(_, _ *node, msg *Message) Time {
+			if msg.Kind == MsgAppend && w.now < recovers {
+				return Never
+			}
+			return Millisecond
+		}
 		l.propose("v")
 		l.step(Input{Kind: InDisk, Disk: DiskFull})
 		w.run(1000 * Millisecond)
 		require.Equal(t, l, w.leader())
-		slow.fsync = Millisecond
 		w.until("another leader", func() bool { return w.leader() == slow && slow.m.settled() })
 	}},
 	{"raft:D9 a leader with a stalled disk and no successor asks for patience", func(t *testing.T) {

@@ -64,12 +64,17 @@ func (m *Machine) beginTransfer(to ReplicaID) {
 	}
 }
 
+// couldLead reports whether a peer is a voter that could lead, and has answered lately.
+func (m *Machine) couldLead(p *peer) bool {
+	return p.voter && !p.unfit && p.doubt == NoDoubt && m.answers(p)
+}
+
 // furthest returns the voter with the longest log among those that could lead and have answered lately. Voters that did not take over
 // when they were offered the leadership come last.
 func (m *Machine) furthest() (best *peer) {
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
-		if !p.voter || p.lost || p.unfit || p.doubt != NoDoubt || p.roundSent+m.cfg.ElectionMax < m.now {
+		if !m.couldLead(p) {
 			continue
 		}
 		if best == nil || best.offered && !p.offered || best.offered == p.offered && p.match > best.match {
@@ -79,15 +84,10 @@ func (m *Machine) furthest() (best *peer) {
 	return best
 }
 
-// handOver transfers the leadership because the disk does not write, or the state is odd. If no voter can take over, a
-// stalled leader resigns.
+// handOver transfers the leadership because the disk does not write, or the state is odd.
 func (m *Machine) handOver() {
-	switch best := m.furthest(); {
-	case m.role != Leader || m.transfer.active:
-	case best != nil:
+	if best := m.furthest(); best != nil && !m.transfer.active {
 		m.beginTransfer(best.id)
-	case m.stalled() && !m.alone():
-		m.resign()
 	}
 }
 
@@ -190,7 +190,7 @@ func (m *Machine) endTransfer() {
 		}
 		m.done(out)
 	}
-	if m.role == Leader && m.stalled() && !m.alone() {
+	if m.outdone() { // the others can elect a leader by themselves
 		m.resign()
 	}
 	m.propose(t.postponed, false)

@@ -35,7 +35,8 @@ func (m *Machine) Hash() uint64 {
 	h.leases(m)
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
-	h.flags(m.stops, m.sheds)
+	h.flags(m.stops, m.sheds, m.trial.passed)
+	h.add(uint64(m.trial.seq), uint64(m.trial.began), uint64(m.trial.due))
 	h.add(m.room)
 	h.configs(m.configs)
 	h.log(&m.log)
@@ -136,7 +137,7 @@ func (h *digest) ballot(b *ballot) {
 
 func (h *digest) lead(l *leadership) {
 	h.add(uint64(l.noop), uint64(l.since), uint64(l.nextBeat), uint64(l.round), uint64(l.quorum), uint64(l.quorumSent), uint64(l.reached), uint64(l.progress), uint64(l.offerAt), uint64(len(l.peers)))
-	h.add(uint64(l.catchUpAt), uint64(l.caughtUp), uint64(l.compareAt), uint64(l.oddSince))
+	h.add(uint64(l.catchUpAt), uint64(l.caughtUp), uint64(l.compareAt), uint64(l.oddSince), uint64(l.stalledAt))
 	h.flags(l.noLease)
 	for _, t := range l.sent {
 		h.add(uint64(t))
@@ -155,10 +156,10 @@ func (h *digest) peer(p *peer) {
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))
 	}
-	h.add(p.room, uint64(p.long))
+	h.add(p.room, uint64(p.long), uint64(p.trial.begun))
 	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit, p.again, p.full)
 	h.add(uint64(p.lag.fed), uint64(p.lag.told), uint64(p.lag.asked), uint64(p.lag.round), uint64(p.lag.late), uint64(p.lag.waited))
-	h.flags(p.lag.spare, p.down, p.restored)
+	h.flags(p.lag.spare, p.down, p.restored, p.trial.passed)
 	h.file(p.file)
 	h.testimony(&p.testimony)
 	h.add(uint64(p.rebuild.asked), uint64(p.rebuild.index), uint64(p.rebuild.holdUntil))

@@ -34,7 +34,7 @@ const (
 func (m *Machine) wakeFollower() {
 	switch {
 	case m.role == Vacant || m.role == Halted:
-	case m.role == Candidate && m.alone(): // its vote is not durable yet, and another one would have to wait as well
+	case m.role == Candidate && (m.alone() || m.stalled()): // another election would wait for the disk as well
 		m.resetElection()
 	case m.excusesLeader():
 		m.resetElection()
@@ -267,6 +267,7 @@ func (m *Machine) acceptLeader(msg *Message) bool {
 		m.follow(msg.Term, msg.From, msg.Node)
 	}
 	m.noteGoal(msg)
+	m.tryDisk(msg.Unfit)
 	m.contact = m.now
 	m.resetElection()
 	return true
@@ -280,7 +281,7 @@ func (m *Machine) setLeader(leader ReplicaID, node NodeID) {
 	if leader == 0 {
 		m.leaderless = m.now
 	}
-	m.leader, m.leaderNode, m.voteTook = leader, node, 0
+	m.leader, m.leaderNode, m.voteTook, m.trial = leader, node, 0, trial{}
 	m.leaderDown, m.knewLeader = false, m.cfg.Guards
 	m.restartReads()
 }

@@ -69,6 +69,7 @@ func (u *unsaved) put(p persist.Save, seq raft.Seq) {
 	if n := len(u.saves); n > 0 && extends(&u.saves[n-1], &p) {
 		last := &u.saves[n-1]
 		last.Entries, last.Snap, last.Doubt, last.Hard = append(last.Entries, p.Entries...), p.Snap, p.Doubt, p.Hard
+		last.Sync = last.Sync || p.Sync
 	} else {
 		u.saves = append(u.saves, p)
 	}

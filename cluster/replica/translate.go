@@ -25,7 +25,7 @@ func saveIn(list []persist.Entry, g raft.Group, s *raft.Save) persist.Save {
 	if s.Drop {
 		return persist.Save{Group: persist.Group(g), Drop: uint64(s.Tombstone)}
 	}
-	out := persist.Save{Group: persist.Group(g), Hard: hardOf(&s.Hard)}
+	out := persist.Save{Group: persist.Group(g), Sync: s.Sync, Hard: hardOf(&s.Hard)}
 	if s.Reset != nil {
 		out.Reset = &persist.Reset{Replica: uint64(s.Reset.Self), Point: pointOf(s.Reset)}
 		if s.Hard == (raft.Hard{}) { // the first Save of a group, which no Step has made

@@ -14,6 +14,10 @@ import (
 // maxLag is the longest that a ready node may be missing a committed entry, or waiting for its disk.
 const maxLag = 5 * time.Second
 
+// bypassLag is how long a replica may be missing a committed entry before its clients' commands go to the leader. It is
+// short enough that a read which has been waiting for the entry is forwarded before it times out.
+const bypassLag = 3 * time.Second
+
 // startLag replaces maxLag for a replica that is not current yet, such as one that has just started.
 const startLag = time.Second
 
@@ -27,6 +31,7 @@ type catchUp struct {
 	replica raft.ReplicaID
 	current bool
 	behind  bool // known not to be current; a newly started replica is neither current nor behind
+	late    bool // it has been missing a committed entry for bypassLag
 	reading bool // a read requested by Watch is in flight
 
 	goal   raft.Index // the leader's commit index at goalAt
@@ -51,6 +56,7 @@ func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	if v.Applied != c.applied || p.Received > c.received || v.Applied >= p.Goal || loads || !follows {
 		c.applied, c.received, c.movedAt = v.Applied, p.Received, now
 	}
+	c.late = now-c.goalAt >= bypassLag
 	allowed := startLag
 	if c.current {
 		allowed = maxLag
@@ -105,8 +111,8 @@ func (r *Readiness) Usable(f groups.Facts, shard int) bool {
 // Bypasses reports whether a node in a replicated cluster forwards commands to the leader because its replica is
 // behind.
 func (r *Readiness) Bypasses(f groups.Facts, shard int) bool {
-	v := &f.Reports[groups.Of(shard)].View
-	return r.servesAll(shard) && r.of(shard).behind && v.Leader != 0 && v.Leader != v.Self
+	c, v := r.of(shard), &f.Reports[groups.Of(shard)].View
+	return r.servesAll(shard) && (c.behind || c.late) && v.Leader != 0 && v.Leader != v.Self
 }
 
 // servesAll reports whether a shard is the single, unsplit shard of a replicated cluster. Every replica of that shard

@@ -1,0 +1,91 @@
+package raft
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const slowSync = 2000 * Millisecond
+
+// around returns the leader of a quiet group, followed by the other nodes.
+func (w *world) around() (nodes []*node) {
+	l := w.settled()
+	w.run(500 * Millisecond)
+	for i := range w.nodes {
+		nodes = append(nodes, w.nodes[(l.i+i)%len(w.nodes)])
+	}
+	return nodes
+}
+
+// writeAndRead sends writes and reads to l for d, and requires that each read succeeds without waiting for a disk.
+func (w *world) writeAndRead(l *node, d Time) {
+	for end := w.now + d; w.now < end; {
+		l.propose(fmt.Sprint(w.now))
+		id := l.read()
+		w.run(100 * Millisecond)
+		require.Equal(w.t, Committed, w.outcomes[id].Result, "%d ms before the end", (end-w.now)/Millisecond)
+	}
+}
+
+func TestALeaderServesReadsUnlessAMajorityHasBetterDisks(t *testing.T) { // raft:D12
+	for _, c := range []struct{ voters, slow int }{{2, 1}, {2, 2}, {3, 2}, {3, 3}, {5, 3}} {
+		for _, fsync := range []Time{slowSync, 3 * slowSync, Never} {
+			t.Run(fmt.Sprintf("%d of %d take %d", c.slow, c.voters, fsync), func(t *testing.T) {
+				w := newWorld(t, plan{voters: c.voters, seed: 2})
+				nodes := w.around()
+				l, term := nodes[0], nodes[0].m.term
+				for _, n := range nodes[:c.slow] {
+					n.fsync = fsync
+				}
+				w.writeAndRead(l, 14_000*Millisecond)
+				for _, n := range nodes {
+					assert.Equal(t, term, n.m.term)
+					n.fsync = Millisecond
+					n.flush()
+				}
+				w.commit("v")
+				w.level()
+			})
+		}
+	}
+}
+
+// The followers have stored every entry, so only a trial can show that their disks hang too.
+func TestIdleFollowersWithHungDisksDoNotTakeOver(t *testing.T) { // raft:D12
+	for hung := 1; hung <= 2; hung++ {
+		w := newWorld(t, plan{voters: 3, seed: 2})
+		nodes := w.around()
+		l := nodes[0]
+		l.fsync = Never
+		l.propose("v")
+		w.run(20 * Millisecond)
+		for _, n := range nodes[1 : 1+hung] {
+			n.fsync = Never
+		}
+		for range 500 { // frequent reads start rounds, so answers arrive before a trial is due
+			id := l.read()
+			w.run(5 * Millisecond)
+			require.Equal(t, Committed, w.outcomes[id].Result)
+		}
+
+		for _, n := range nodes[1:] {
+			n.fsync = Millisecond
+			n.flush()
+		}
+		w.until("a successor", func() bool { n := w.leader(); return n != nil && n != l && n.m.settled() })
+		w.commit("w")
+	}
+}
+
+func TestSlowDisksElectALeader(t *testing.T) { // raft:D12
+	for seed := range uint64(10) {
+		w := newWorld(t, plan{voters: 3, seed: seed})
+		nodes := w.around()
+		nodes[0].crash(0)
+		nodes[1].fsync, nodes[2].fsync = slowSync, slowSync
+		w.writeAndRead(w.settled(), 3000*Millisecond)
+	}
+}
