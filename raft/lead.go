@@ -61,7 +61,7 @@ func (m *Machine) resign() {
 // wakeLeader handles a leader's deadlines.
 func (m *Machine) wakeLeader() {
 	switch {
-	case !m.alone() && m.now > max(m.lead.since, m.lead.quorumSent)+m.cfg.ElectionMax+m.grace || m.whim(WhimStepDown):
+	case !m.alone() && m.now > max(m.lead.since, m.lead.quorumSent)+m.cfg.ElectionMax+m.leniency() || m.whim(WhimStepDown):
 		m.resign() // a majority may follow another leader by now (CheckQuorum)
 	case m.outdone():
 		m.handOver()

@@ -63,6 +63,15 @@ func (m *Machine) followStall() {
 	}
 }
 
+// leniency returns how much longer than ElectionMax a leader waits for a silent majority. If a stalled leader resigned
+// after a brief pause, there might be no disks to elect the next one.
+func (m *Machine) leniency() Time {
+	if m.stalled() {
+		return m.grace + m.cfg.DiskStall
+	}
+	return m.grace
+}
+
 // noteTrial learns the state of a peer's trial from a HeartbeatResp. An AppendResp would not do, because it waits for
 // the disk, and so its Unfit flag may be old.
 func (m *Machine) noteTrial(p *peer, msg *Message) {

@@ -89,3 +89,21 @@ func TestSlowDisksElectALeader(t *testing.T) { // raft:D12
 		w.writeAndRead(w.settled(), 3000*Millisecond)
 	}
 }
+
+func TestAStalledLeaderOutlastsABriefSilence(t *testing.T) { // raft:D12
+	w := newWorld(t, plan{voters: 3, seed: 2})
+	l := w.around()[0]
+	for _, n := range w.nodes {
+		n.fsync = Never
+	}
+	w.writeAndRead(l, 2000*Millisecond)
+	w.isolate(l.i)
+	w.run(800 * Millisecond)
+	w.heal()
+	w.run(100 * Millisecond)
+	w.writeAndRead(l, 1000*Millisecond)
+
+	w.isolate(l.i)
+	w.run(1500 * Millisecond)
+	assert.NotEqual(t, Leader, l.m.role)
+}
