@@ -44,6 +44,14 @@ func (d directory) Put(ctx context.Context, name string, _ int64, write func(io.
 	return vfs.OS(string(d)).SyncDir(".")
 }
 
+// PutInParts implements Store. A directory writes files of all sizes in the same way.
+func (d directory) PutInParts(ctx context.Context, name string, content []byte) error {
+	return d.Put(ctx, name, 0, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}
+
 // Get implements Store.
 func (d directory) Get(ctx context.Context, name string) (io.ReadCloser, int64, error) {
 	info, err := os.Stat(d.path(name))

@@ -17,6 +17,8 @@ type Store interface {
 	// For a file of more than minPart*maxParts bytes, it must be at least half of the real size. After an error, the
 	// file is either complete or absent.
 	Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error
+	// PutInParts creates a small file with the requests that Put needs only for a large one.
+	PutInParts(ctx context.Context, name string, content []byte) error
 	// Get opens a file.
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
 	// List returns the names of all files.
