@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -101,14 +102,15 @@ func Invisible(text string) string {
 	return ""
 }
 
-// passwordIn returns the password in a file, which must contain nothing else except newlines.
+// passwordIn returns the password in a file, which must contain nothing else except blank lines.
 func passwordIn(data []byte) (string, error) {
 	text, err := PlainText(data)
 	if err != nil {
 		return "", err
 	}
-	switch text = strings.Trim(text, "\n"); {
-	case strings.TrimSpace(text) == "":
+	blank := func(line string) bool { return strings.TrimSpace(line) == "" }
+	switch text = strings.Join(slices.DeleteFunc(strings.Split(text, "\n"), blank), "\n"); {
+	case text == "":
 		return "", errors.New("it is empty, so the server would have no password: write the password into it")
 	case strings.Contains(text, "\n"):
 		return "", errors.New("it has several lines: remove everything but the password, including comments")
