@@ -35,7 +35,8 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 	if warning := cfg.TTLWarning(cfg.Member() || joined); warning != "" {
 		warnings = append(warnings, warning)
 	}
-	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined))
+	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined),
+		netio.CertificateWarnings(cfg))
 	filesErr := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
 	unread, unreadErr := cfg.CheckVariables(cluster.IsOpen(users, disk), persist.Exists(disk) == nil)
 	warnings = append(warnings, unread...)

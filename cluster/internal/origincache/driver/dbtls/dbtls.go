@@ -33,6 +33,14 @@ func (f Files) fileOf(given, usual string) (name string, ok bool) {
 	return name, err == nil || given != "" && !errors.Is(err, os.ErrNotExist)
 }
 
+// RootsFile returns the name of the file with the CAs for t, or "" if there is none.
+func (f Files) RootsFile(t *pgurl.Target) string {
+	if name, ok := f.fileOf(t.Roots, "root.crt"); ok && !t.SystemRoots && t.TLS != "disable" {
+		return name
+	}
+	return ""
+}
+
 // Config returns the TLS configuration for one handshake. It rereads the files each time, so a renewed certificate
 // needs no restart.
 func (f Files) Config(t *pgurl.Target, h pgurl.Host) (cfg *tls.Config, err error) {

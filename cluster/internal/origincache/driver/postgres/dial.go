@@ -37,11 +37,17 @@ type database struct {
 
 // Driver is the driver.Driver for libpq connection URLs.
 func Driver(running context.Context, url string) (driver.Dialer, error) {
+	target, err := parseTarget(url)
+	return (&database{target: target, running: running, timedOut: map[pgurl.Host]bool{}}).dial, err
+}
+
+// parseTarget completes a URL from the environment and the service file.
+func parseTarget(url string) (*pgurl.Target, error) {
 	target, err := pgurl.Parse(url, os.Getenv, account())
 	if err == nil && target.Service != "" {
 		target, err = pgurl.ParseService(url, target.Service, readServices(), os.Getenv, account())
 	}
-	return (&database{target: target, running: running, timedOut: map[pgurl.Host]bool{}}).dial, err
+	return target, err
 }
 
 // endpoint is one address of a host.

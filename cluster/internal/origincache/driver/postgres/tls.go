@@ -14,6 +14,17 @@ import (
 	"duva/config/pgurl"
 )
 
+func tlsFiles() dbtls.Files { return dbtls.Files{Dir: inHome(".postgresql")} }
+
+// RootsFile returns the name of the file with the CAs for a URL, or "" if there is none or the URL is invalid.
+func RootsFile(url string) string {
+	target, err := parseTarget(url)
+	if err != nil {
+		return ""
+	}
+	return tlsFiles().RootsFile(target)
+}
+
 // upgrade requests TLS and performs the handshake. It returns nc itself if the server has no TLS and the URL doesn't
 // require it.
 func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ net.Conn, binding []byte, err error) {
@@ -33,7 +44,7 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 			return nil, nil, fmt.Errorf("the server has no TLS, but sslmode=%s demands it", p.target.TLS)
 		}
 	}
-	cfg, err := dbtls.Files{Dir: inHome(".postgresql")}.Config(p.target, h)
+	cfg, err := tlsFiles().Config(p.target, h)
 	if err != nil {
 		return nil, nil, tlsModeError{err}
 	}
