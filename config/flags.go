@@ -158,14 +158,15 @@ func (f *flagList) checkStrict() {
 	}
 }
 
-// ClientPassword returns the password that redis-cli or valkey-cli would take from the environment, or "".
-func ClientPassword(env []string) (password string) {
+// ClientPassword returns the password that redis-cli or valkey-cli would take from the environment. An empty
+// variable counts as set.
+func ClientPassword(env []string) (password string, set bool) {
 	for _, variable := range []string{"REDISCLI_AUTH=", "VALKEYCLI_AUTH="} {
 		for _, entry := range env {
 			if value, ok := strings.CutPrefix(entry, variable); ok {
-				password = value
+				password, set = value, true
 			}
 		}
 	}
-	return password
+	return password, set
 }
