@@ -97,10 +97,12 @@ type installation struct {
 func TestTheChartInKubernetes(t *testing.T) {
 	startControlPlane(t)
 	t.Run("order", onlyANewClusterGetsAPipelineOrder)
+	t.Run("orphans", anUpgradeRemembersADeletedStatefulSet)
 	for name, scenario := range map[string]func(installation){
 		"restart":    rollingRestart,
 		"shrink":     shrinkInMemory,
 		"grow":       growAndRollBack,
+		"volumes":    enlargeVolumes,
 		"standalone": standalone,
 		"tls":        switchTLS,
 	} {

@@ -4,9 +4,10 @@
 {{- define "duva.podSecurityContext" -}}
 {{- $context := .Values.podSecurityContext | default dict }}
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-  {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "duva.name" .) }}
+  {{- $installed := include "duva.installed" . | fromJson }}
   {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
-    {{- $admitted := and (dig "status" "replicas" 0 $set) (dig "spec" "template" "spec" "securityContext" . 0 $set) }}
+    {{- $id := dig "template" "spec" "securityContext" . 0 $installed | int }}
+    {{- $admitted := and $installed.hasPods (eq $id 65534) }}
     {{- if and (eq (get $context . | int) 65534) (not $admitted) }}
       {{- $context = omit $context . }}
     {{- end }}

@@ -55,12 +55,12 @@
   {{- end }}
 {{- end }}
 
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- $was := get .spec.selector.matchLabels "duva/layout" }}
+{{- with (include "duva.installed" . | fromJson).template }}
+  {{- $was := get .metadata.labels "duva/layout" }}
   {{- if ne $was (printf "%s-%s" $v.mode $v.storage) }}
     {{- fail (printf "mode and storage cannot change from %s: restore a backup into a new release" $was) }}
   {{- end }}
-  {{- if and (not $v.tls.enabled) (contains "DUVA_TLS_CLUSTER" (toJson .spec.template)) }}
+  {{- if and (not $v.tls.enabled) (contains "DUVA_TLS_CLUSTER" (toJson .spec)) }}
     {{- fail "the other pods would refuse one without TLS: first upgrade with tls.enabled=true and tls.cluster=false" }}
   {{- end }}
 {{- end }}
