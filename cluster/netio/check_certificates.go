@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/origincache/driver/dbtls"
+	"duva/cluster/internal/origincache/driver/mysql"
 	"duva/cluster/internal/origincache/driver/postgres"
 	"duva/cluster/internal/outbound"
 	"duva/config"
-	"duva/config/pgurl"
 )
 
 // CertificateWarnings describes each certificate in the configured files that the server skips or cannot use.
@@ -40,9 +39,7 @@ func originRoots(address string) string {
 	case "postgres", "postgresql":
 		return postgres.RootsFile(address)
 	case "mysql":
-		if target, err := pgurl.ParseMySQL(address); err == nil {
-			return dbtls.Files{}.RootsFile(target)
-		}
+		return mysql.RootsFile(address)
 	case "rediss":
 		if u, err := url.Parse(address); err == nil {
 			return u.Query().Get("cacert")

@@ -51,6 +51,15 @@ func Driver(running context.Context, url string) (driver.Dialer, error) {
 	return (&database{target: target, running: running, killing: make(chan struct{}, 1)}).dial, nil
 }
 
+// RootsFile returns the name of the file with the CAs for a URL, or "" if there is none or the URL is invalid.
+func RootsFile(url string) string {
+	target, err := pgurl.ParseMySQL(url)
+	if err != nil {
+		return ""
+	}
+	return dbtls.Files{}.RootsFile(target)
+}
+
 // dial opens a session.
 func (d *database) dial() (driver.Conn, error) {
 	deadline := time.Now().Add(cmp.Or(d.target.Timeout, outbound.ConnectTime))
