@@ -153,7 +153,7 @@ func (a *memberActor) decide(contacts []clusterjoin.Contact) {
 			return
 		}
 		a.join.commonLevel = d.Level
-		a.firstCopies = health.AwaitFirstCopies(d.Founders, a.now())
+		a.firstCopies = health.AwaitFirstCopies(d.Founders, a.m.cfg.InMemory(), a.now())
 		a.create(a.m.hasDump())
 	case clusterjoin.Join:
 		a.enter(d.Through)

@@ -29,8 +29,8 @@ func (a *memberActor) publish() {
 		a.recordEvents(v)
 	}
 	if lacking := a.firstCopies.Update(a.known(), a.m.dead, a.life.takesOver); lacking != "" {
-		a.log.Warn("the new cluster is accepting commands before all replicas are in sync, so a write may be on too "+
-			"few disks", "of", lacking)
+		a.log.Warn("the new cluster's replicas are making no progress, so it will accept commands without all of "+
+			"them: check the other nodes", "of", lacking)
 	}
 	if len(a.topo.Members) > 1 {
 		a.unvacate()

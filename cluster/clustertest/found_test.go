@@ -177,7 +177,7 @@ func TestScenarioAFounderIsForgottenBeforeItHasCopies(t *testing.T) {
 		w.remove(last)
 		w.forgetDead(last.id())
 		w.until(restWithin, founder.member.Obstacle)
-		require.Zero(t, w.labels[tooFewCopies])
+		require.Zero(t, w.labels[copiesStalled])
 	})
 }
 

@@ -258,14 +258,14 @@ func foundSlowly(t *testing.T, snapshot int64, f func(t *testing.T, w *World, fo
 	})
 }
 
-const tooFewCopies = "log: the new cluster is accepting commands before all replicas are in sync, so " +
-	"a write may be on too few disks"
+const copiesStalled = "log: the new cluster's replicas are making no progress, so it will accept commands without " +
+	"all of them: check the other nodes"
 
 func TestScenarioANewClusterWaitsForSlowCopies(t *testing.T) {
 	for _, snapshot := range []int64{1 << 20, 32 << 20} {
 		foundSlowly(t, snapshot, func(t *testing.T, w *World, founder *server) {
 			w.until(15*time.Minute, founder.member.Obstacle)
-			require.Zero(t, w.labels[tooFewCopies])
+			require.Zero(t, w.labels[copiesStalled])
 			assert.Greater(t, w.Elapsed(), time.Minute)
 			require.Equal(t, "+OK", w.talk(founder).do("SET", "k", "v"))
 			founder.crash(false)
@@ -279,7 +279,24 @@ func TestScenarioANewClusterDoesNotWaitForACopyThatHasStopped(t *testing.T) {
 		w.pass(40 * time.Second)
 		w.servers[1].crash(false)
 		w.until(3*time.Minute, founder.member.Obstacle)
-		assert.NotZero(t, w.labels[tooFewCopies])
+		assert.NotZero(t, w.labels[copiesStalled])
+		assert.Equal(t, []int{3, 2}, w.votersByGroup())
+		assert.Equal(t, "+OK", w.talk(founder).do("SET", "k", "v"))
+	})
+}
+
+func TestScenarioANewClusterAcknowledgesNoWriteOnOneDisk(t *testing.T) {
+	foundSlowly(t, 1<<20, func(t *testing.T, w *World, founder *server) {
+		w.pass(40 * time.Second)
+		w.servers[1].crash(false)
+		w.servers[2].crash(false)
+		w.pass(3 * time.Minute)
+		require.NotEmpty(t, founder.member.Obstacle())
+		require.NotEqual(t, "+OK", w.talk(founder).do("SET", "k", "v"))
+
+		w.servers[2].start()
+		w.until(15*time.Minute, founder.member.Obstacle)
+		assert.Equal(t, []int{3, 2}, w.votersByGroup())
 		assert.Equal(t, "+OK", w.talk(founder).do("SET", "k", "v"))
 	})
 }

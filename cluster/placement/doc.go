@@ -38,5 +38,6 @@
 //	want {A B D}, have {A B C}:   add learner D, promote D, remove C
 //	the same while C is dead:     add learner D, remove C, promote D
 //	want {A B C}, have {A}:       add learner B, add learner C, promote B, promote C
+//	the same while C is dead:     add learner B, add learner C, wait 10 seconds, promote B
 //	want {A B}, have {A}:         add learner B, promote B
 package placement

@@ -21,13 +21,15 @@ const (
 	prompt   = 250 * millisecond    // after about this time without a message from the leader, others want to lead. Idle members answer 50 ms later
 )
 
-// Group is the knowledge of a leader about its group. Observe sets all fields but Member.MayReturn and Member.Awaited.
+// Group is the knowledge of a leader about its group. Observe sets all fields but Pairs, Member.MayReturn and
+// Member.Awaited.
 type Group struct {
 	Now     raft.Time
 	Self    raft.ReplicaID // the leader
 	Want    []topology.Want
 	Members []Member
 	Changed raft.Time // when the leader first saw these members with these wanted replicas
+	Pairs   bool      // two voters are better than one; see Pairs
 }
 
 // Member is a member of a group.
@@ -116,6 +118,7 @@ type Step struct {
 //  4. Remove a dead voter that is not wanted, once a learner can take its place at once. If the voter may return, the learner is
 //     promoted first: a group of two in memory would lose all keys with one more node.
 //  5. Promote a wanted learner that has caught up, if the number of voters is odd then or after the next step.
+//     A single voter stops waiting for a second learner that makes no progress, because its writes are on only one disk.
 //  6. Remove a voter that is not wanted, once all wanted ones vote. If it leads, transfer the leadership first.
 //  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no member is being filled.
 //     On busy machines, whose pauses cause elections, this takes twice as long, and half a minute if they are overloaded.
@@ -242,7 +245,8 @@ func promotion(g *Group) (Step, bool) {
 		if voters == 1 && (m.Calm == 0 || m.Heard < g.Changed) {
 			continue // a single voter depends on the second one at once, and the change may be that it has been replaced
 		}
-		if g.ready(m) && (voters%2 == 0 || ready > 1 || outstanding == 1 || replaces) && g.safe(m, true) {
+		alone := voters == 1 && g.Pairs && g.Now-m.Well >= fillFor && !g.filling()
+		if g.ready(m) && (voters%2 == 0 || ready > 1 || outstanding == 1 || replaces || alone) && g.safe(m, true) {
 			return stepFor(Promote, m)
 		}
 	}

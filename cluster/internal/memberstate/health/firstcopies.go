@@ -11,31 +11,34 @@ import (
 	"duva/raft"
 )
 
-// stallTime is how long a new cluster waits for replicas that make no progress. After that, it accepts commands anyway.
+// stallTime is how long a new cluster waits for replicas that make no progress. After that, it waits only for a
+// second copy.
 const stallTime = 10 * time.Second
 
 // FirstCopies makes a new cluster's clients wait until the founding servers have their replicas. Otherwise an
 // acknowledged write could exist on only one disk. The zero value waits for nothing.
 type FirstCopies struct {
 	founders int
-	until    time.Duration  // when the wait ends, unless the replicas make progress
+	inMemory bool
+	stalled  bool           // the replicas have stopped making progress once
+	until    time.Duration  // when the replicas count as stalled, unless they make progress
 	progress []copyProgress // by group
 }
 
 // AwaitFirstCopies starts the wait for a cluster with the given number of founding servers.
-func AwaitFirstCopies(founders int, now time.Duration) FirstCopies {
-	return FirstCopies{founders: founders, until: now + stallTime}
+func AwaitFirstCopies(founders int, inMemory bool, now time.Duration) FirstCopies {
+	return FirstCopies{founders: founders, inMemory: inMemory, until: now + stallTime}
 }
 
 // Pending reports whether clients have to wait.
 func (c *FirstCopies) Pending() bool { return c.founders > 0 }
 
-// Founders returns the number of founding servers, or 0 if no wait is pending.
+// Founders returns the number of founding servers that the cluster is waiting for, or 0 if no wait is pending.
 func (c *FirstCopies) Founders() int { return c.founders }
 
-// Update ends the wait if the replicas are complete or have stalled. If they have stalled, it returns the name of a
-// group with too few voters. takesOver says whether the cluster is still loading its initial data, such as an RDB file,
-// which counts as progress.
+// Update ends the wait if the replicas are complete. Once they have stalled, two voters in each group are enough, or one
+// if a group of two has no second voter. At that moment, Update returns the name of a group with too few voters.
+// takesOver says whether the cluster is still loading its initial data, such as an RDB file, which counts as progress.
 func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesOver bool) (lacking string) {
 	if !c.Pending() {
 		return ""
@@ -44,10 +47,14 @@ func (c *FirstCopies) Update(f groups.Facts, dead func(raft.NodeID) bool, takesO
 		c.until = f.Now + stallTime
 	}
 	lacking = c.lacking(f)
-	if lacking != "" && f.Now < c.until {
+	switch {
+	case lacking != "" && (f.Now < c.until || c.stalled):
 		return ""
+	case lacking != "" && c.founders > 1 && placement.Pairs(f.Topology, c.inMemory):
+		c.founders, c.stalled = 2, true
+	default:
+		*c = FirstCopies{}
 	}
-	*c = FirstCopies{}
 	return lacking
 }
 

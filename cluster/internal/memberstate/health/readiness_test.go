@@ -67,7 +67,7 @@ func TestClientsUseALearnerOnlyWhenItHasCaughtUp(t *testing.T) {
 
 func TestANewClusterWaitsForCopiesWhileTheyMakeProgress(t *testing.T) {
 	n := groupstest.NewNode(1)
-	c, report := AwaitFirstCopies(3, n.Now), &n.Reports[groups.Of(0)]
+	c, report := AwaitFirstCopies(3, false, n.Now), &n.Reports[groups.Of(0)]
 	report.Config.Members[2].Voter, report.View.Taking = false, true
 	n.Now += time.Hour
 	assert.Empty(t, c.Update(n.Facts(), nobodyDead, false))

@@ -128,6 +128,7 @@ func (g *group) observe(f Facts, r *replica.Report) {
 		want = f.Topology.Shards[groups.Shard(r.Group)].Want
 	}
 	g.seen.Observe(raft.Time(f.Now), r.View.Self, want, r.Members)
+	g.seen.Pairs = placement.Pairs(f.Topology, f.InMemory)
 	for i := range g.seen.Members {
 		m := &g.seen.Members[i]
 		m.MayReturn = f.InMemory && f.Topology.Member(m.Node) != nil
