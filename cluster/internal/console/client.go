@@ -1,8 +1,10 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -33,7 +35,16 @@ type localClient struct {
 }
 
 // errOverdue aborts a command that is still waiting when its request ends.
-var errOverdue = errors.New("the command was still waiting at the end of the request")
+var errOverdue = errors.New("the request timed out")
+
+// overdue returns errOverdue with its cause, as far as the node knows it.
+func (v *localClient) overdue() error {
+	cause := cmp.Or(v.node.Obstacle(), "the command is blocked, or the server is paused")
+	if v.node.Clustered() {
+		cause += "; check that the cluster has a quorum"
+	}
+	return fmt.Errorf("%w: %s", errOverdue, cause)
+}
 
 // connect creates a client for request r. If the server has a password, the client must still authenticate.
 func (h *Handler) connect(r *http.Request) *localClient {
@@ -118,7 +129,7 @@ func (v *localClient) exchange(ctx context.Context, limit int, commands []byte) 
 			}
 			take()
 		case <-ctx.Done():
-			v.lost = errOverdue
+			v.lost = v.overdue()
 			return nil, 0, v.lost
 		}
 	}

@@ -24,15 +24,15 @@ function crowd() {
   const shown = columns.filter(([f]) => f !== 'node' || nodes.length > 1);
   $('count').textContent = `${plural(people.length, 'client')}${wanted ? `, ${list.length} matching “${$('filter').value}”` : ''}${list.length > 200 ? '; the first 200 are shown' : ''}`;
   const head = shown.map(([f, title, number]) => el('th', {className: number ? 'n' : '', ariaSort: order.by === f ? order.down ? 'descending' : 'ascending' : 'none'},
-    el('button', {onclick: () => { order = {by: f, down: order.by === f ? !order.down : !!number}; crowd(); }}, title + (order.by === f ? order.down ? ' ↓' : ' ↑' : ''))));
-  $('people').replaceChildren(el('tr', {}, ...head, el('th')), ...list.slice(0, 200).map(c => el('tr', {}, ...shown.map(([f, , number]) => el('td', {className: number ? 'n' : '', title: text(c[f])}, number ? number(Number(c[f])) : text(c[f] || '–'))),
-    el('td', {}, el('button', {onclick: guarded(() => kill(c)), ariaLabel: `Disconnect ${c.addr}`}, 'Disconnect')))));
+    el('button', {value: f, onclick: () => { order = {by: f, down: order.by === f ? !order.down : !!number}; crowd(); }}, title + (order.by === f ? order.down ? ' ↓' : ' ↑' : ''))));
+  refill($('people'), el('tr', {}, ...head, el('th')), ...list.slice(0, 200).map(c => el('tr', {}, ...shown.map(([f, , number]) => el('td', {className: number ? 'n' : '', title: text(c[f])}, number ? number(Number(c[f])) : text(c[f] || '–'))),
+    el('td', {}, el('button', {value: `${c.node} ${c.id}`, onclick: guarded(() => kill(c)), ariaLabel: `Disconnect ${c.addr}`}, 'Disconnect')))));
 }
 $('filter').oninput = crowd;
 
 async function kill(c) {
   if (!await unlock() || !await confirmed('Disconnect this client?', `${c.addr}${c.name ? ` (${c.name})` : ''}. Most clients reconnect automatically.`, 'Disconnect')) return;
-  const [reply] = await ask([['CLIENT', 'KILL', 'ID', c.id]], where(c.n));
-  if (reply?.error) say('critical', reply.error);
+  const {reply} = await runAt(c.n, ['CLIENT', 'KILL', 'ID', c.id]);
+  if (reply?.error) complain(reply.error);
   await clients();
 }

@@ -14,9 +14,16 @@ function el(tag, props, ...kids) {
   return e;
 }
 
+// refill replaces the children of an element. The focus moves to the new button with the same value, or else the same text.
+function refill(box, ...kids) {
+  const id = e => e.value || e.textContent, focused = box.contains(document.activeElement) && id(document.activeElement);
+  box.replaceChildren(...kids);
+  if (focused) [...box.querySelectorAll('button')].find(e => id(e) === focused)?.focus({preventScroll: true});
+}
+
 // rows fills a table. A cell is a text or an element; numbers are aligned to the right.
 function rows(table, list, empty) {
-  table.replaceChildren(...list.map(cells => el('tr', {}, ...cells.map(c => el('td', {title: typeof c === 'string' ? c : ''}, c)))));
+  refill(table, ...list.map(cells => el('tr', {}, ...cells.map(c => el('td', {title: typeof c === 'string' ? c : ''}, c)))));
   if (!list.length && empty) table.append(el('tr', {}, el('td', {}, empty)));
 }
 
@@ -124,9 +131,9 @@ let inCluster = false; // the server has other nodes
 let sharded = false; // each node leads other keys
 let cookies = 0; // how often the cookie has changed; the answer to an earlier request has outdated rights
 
-async function post(path, body) {
+async function post(path, body, signal) {
   const cookie = cookies;
-  const r = await fetch('api/' + path, {method: 'POST', body: JSON.stringify(body ?? {})});
+  const r = await fetch('api/' + path, {method: 'POST', body: JSON.stringify(body ?? {}), signal});
   const current = cookie === cookies, rights = r.headers.get('Duva-Changes'), user = r.headers.get('Duva-User') ?? '';
   if (current && owner !== undefined && (r.status === 401 || rights && user !== owner)) await startOver();
   if (!r.ok) throw new Refusal(r.status, (await r.text()).trim());
@@ -155,7 +162,6 @@ function showRights(user, state) {
   lock.hidden = false;
   lock.disabled = state === 'never';
   lock.ariaChecked = String(!open);
-  document.body.classList.toggle('locked', !open);
   $('unlocked').textContent = open ? `off for ${Math.ceil(state / 60)} min` : '';
   lock.title = open ? 'Turn read-only mode back on' : state === 'never' ? 'Changes are disabled by the http-console setting' : 'Turn off read-only mode to allow changes';
 }
@@ -190,15 +196,23 @@ async function unlock(note = '') {
 $('lock').onclick = guarded(async () => { if (Number(changes) > 0) { await post('lock'); await run([]); } else await unlock(); });
 $('logout').onclick = guarded(async () => { await post('logout'); startOver(); });
 
-// guarded returns a function that shows the errors of f.
-function guarded(f) {
+// complain shows an error in the visible view, until the user's next action there.
+function complain(words) {
+  const place = document.querySelector('main:not([hidden]) .trouble');
+  if (place) place.textContent = words;
+}
+for (const type of ['click', 'submit']) addEventListener(type, e => e.target.closest('main :is(button, form)') && complain(''), true);
+
+// guarded returns a function that shows the errors of f: a refusal with report, and a failure of the server in the health line.
+function guarded(f, report = complain) {
   return async (...args) => {
     try {
       await f(...args);
     } catch (e) {
       if (e.status === 401) return login();
-      say('critical', e.status ? e.message : `${location.host} is not responding. Retrying.`);
-      if (!e.status && !(e instanceof TypeError)) throw e;
+      if (e.status < 500) return report(e.message);
+      say('critical', (e.status ? e.message.slice(0, 200) : `${location.host} is not responding`) + (looked ? `. The figures are from ${clock(looked)}.` : '. Retrying.'));
+      if (!e.status && !(e instanceof TypeError) && e.name !== 'TimeoutError') throw e;
     }
   };
 }

@@ -14,6 +14,9 @@ async function carryOut(i, plan) {
   if (raw(JSON.stringify(body)).length > 1 << 20) throw new Objection('The value is too large for the console. Use redis-cli.');
   const outcome = await (await post(path, body)).json();
   if (outcome.error?.startsWith('LOCKED') && changes === 'locked') return await unlock() && carryOut(i, plan);
+  if (inCluster && /^(UNKNOWN|CLUSTERDOWN) /.test(outcome.error)) {
+    throw new Objection(`${outcome.error[0] === 'U' ? 'The change may or may not take effect' : 'The change was refused'}. Check that the cluster has a quorum. ${outcome.error}`);
+  }
   if (outcome.error || outcome.unmet !== undefined) throw new Objection(outcome.error ?? checks[outcome.unmet][2] ?? changedMeanwhile);
   return true;
 }

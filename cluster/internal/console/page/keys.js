@@ -11,6 +11,7 @@ let search = null;
 
 // goTo shows the view of the keys with a database.
 function goTo(db) {
+  kept = null;
   location.hash = 'keys';
   offerDatabases(db);
 }
@@ -43,8 +44,20 @@ function offerDatabases(db) {
 
 const keysIn = db => databases() ? databases().get(db)?.keys ?? 0 : null;
 
+// kept is the search and the open key of the page before a reload, until resume has shown them.
+let kept = throughReload('keys', () => kept ?? (search && {...inForm(), key: item?.key}));
+
+function resume() {
+  const {match, glob, type} = $('find').elements, {key, db} = kept;
+  [match.value, glob.checked, type.value] = [kept.query, kept.glob, kept.type];
+  kept = null;
+  offerDatabases(db);
+  return Promise.all([startSearch(), key !== undefined && guarded(open)(key, db)]);
+}
+
 // refreshKeys shows keys as soon as the view appears. It repeats a search that was short, so that the list of a small database stays true.
 function refreshKeys() {
+  if (kept) return resume();
   offerDatabases();
   const {db} = $('find').elements;
   if (!search || search.db !== Number(db.value)) return startSearch();
@@ -209,7 +222,7 @@ async function tree() {
       const isOpen = s.folders.get(b.prefix)?.open ?? (s.keys.size <= unfolded || list.length === 1), partial = s.nodes.length > 0;
       const onclick = () => { s.folders.set(b.prefix, {open: !isOpen}); redraw(); };
       line('folder ' + b.prefix, depth, {title, className: 'folder', ariaExpanded: String(isOpen), onclick}, name,
-        partial ? el('button', {className: 'only', title: `Search for all keys that start with ${title}`, onclick: () => seek(b.prefix, s.db)}, 'only these') : '',
+        partial ? el('button', {value: 'only ' + b.prefix, className: 'only', title: `Search for all keys that start with ${title}`, onclick: () => seek(b.prefix, s.db)}, 'only these') : '',
         el('small', {}, b.keys.length.toLocaleString('en') + (partial ? '+' : '')));
       if (isOpen) level(b.prefix, b.keys, depth + 1);
     }
@@ -230,9 +243,7 @@ async function tree() {
     }
   };
   describe();
-  const focused = $('list').contains(document.activeElement) ? document.activeElement.value : null;
-  $('list').replaceChildren(...lines);
-  lines.find(row => row.firstChild.value === focused)?.firstChild.focus({preventScroll: true});
+  refill($('list'), ...lines);
   markOpenKey();
 
   const unknown = [...leaves.keys()].filter(key => !s.about.has(key) && key.length <= 4096); // so that a request stays below its limit

@@ -96,7 +96,6 @@ $('purge').onclick = guarded(async () => {
 async function deleteAll(found) {
   const s = purge = {...newSearch(found), deleted: 0, failed: 0};
   $('purge').textContent = 'Stop';
-  $('purge').classList.add('running');
   try {
     while (s.nodes.length && !s.stopped) {
       $('purged').className = '';
@@ -110,7 +109,6 @@ async function deleteAll(found) {
   }
   purge = null;
   $('purge').textContent = 'Delete all';
-  $('purge').classList.remove('running');
   if (s.failed) s.notes.add(`${plural(s.failed, 'key')} could not be deleted: ${s.error}`);
   $('purged').className = s.notes.size ? 'critical' : 'ok';
   $('purged').textContent = [`Deleted ${plural(s.deleted, 'key')}${s.notes.size ? ', but not all.' : '.'}`, ...s.notes].join('\n');

@@ -37,6 +37,7 @@ const all = f => Promise.all(nodes.filter(n => n.alive).map(async n => {
 let listing = [];
 let unlisted = false; // the server has other nodes, but the user may not list them
 let period = 0;
+let looked = 0; // when the figures arrived
 
 // look asks all nodes for their state in one request. What changes slowly is asked for once in 5 s, because INFO stops all other commands for a
 // moment. All browsers do that in the same second, so that the server can give them the same answer.
@@ -54,7 +55,13 @@ async function look() {
   const commands = [listing, ['HEALTH', 'FINDINGS'], samples('SECONDS')];
   if (whole) commands.push(['INFO', 'server', 'memory', 'stats', 'replication', 'keyspace', 'cluster', 'backup', 'origin', 'duva'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE'], ['MEMORY', 'PREFIXES']);
   else if (nodes.length > 1) commands.push(['INFO', 'replication', 'cluster']);
-  const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
+  let answers;
+  try { // the server gives the other nodes 5 s
+    answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands}, AbortSignal.timeout(8000))).json();
+    looked = Date.now();
+  } finally {
+    document.body.classList.toggle('stale', !answers);
+  }
 
   let refusal = '';
   asked.forEach((n, i) => {
@@ -89,6 +96,13 @@ async function look() {
 function holders() {
   const known = nodes.filter(n => n.alive && n.info);
   return sharded ? known : [known.find(n => n.info.replicated_role === 'leader') ?? known.find(n => n.here)].filter(n => n);
+}
+
+// limiting returns the node whose maxmemory applies to n: the lowest among the nodes that have all of its shards.
+function limiting(n) {
+  const shards = o => Object.keys(o.info).filter(name => /^shard\d+$/.test(name) && !/^role=(none|vacant)/.test(o.info[name])), own = shards(n);
+  const limit = o => Number(o.info.maxmemory) || Infinity, hasAll = o => own.length && (held => own.every(s => held.includes(s)))(shards(o));
+  return nodes.filter(o => o.alive && o.info && hasAll(o)).reduce((lowest, o) => limit(o) < limit(lowest) ? o : lowest, n);
 }
 
 // databases returns {keys, expires} of each database that has keys, by its number. It returns null if the user may not count them.

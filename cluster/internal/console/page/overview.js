@@ -5,7 +5,7 @@
 function gather() {
   const problems = new Map();
   for (const n of nodes.filter(n => n.alive)) {
-    for (const f of n.findings ?? []) {
+    for (const f of [...n.findings ?? [], ...unusedMemory(n)]) {
       const id = JSON.stringify([f.id, f.subject, f.severity]);
       const problem = problems.get(id) ?? {...f, nodes: [], reports: []};
       problem.nodes.push(n.name);
@@ -15,6 +15,14 @@ function gather() {
     }
   }
   return [...problems.values()].sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
+}
+
+// unusedMemory returns a finding if another node keeps n well below its maxmemory, or none. Percentages of similar machines differ slightly.
+function unusedMemory(n) {
+  if (!n.info) return [];
+  const lowest = limiting(n), own = Number(n.info.maxmemory), limit = Number(lowest.info.maxmemory);
+  return lowest === n || own && own < 1.05 * limit ? [] : [{id: 'limits-differ', severity: 'warning', advice: 'Set the same maxmemory on all nodes.',
+    meaning: `maxmemory is ${own ? bytes(own) : 'unlimited'}, but the lower limit of ${bytes(limit)} on ${lowest.name} applies, because that node has the same keys.`}];
 }
 
 // outageOf returns {state, name, shards, total, text} if a node knows no leader for some shards. A brief election is only a
@@ -136,7 +144,7 @@ function mainCause(now) {
 // memoryTile shows the node that is nearest to its maxmemory, or else uses the most. A sum would count each copy of a key, and hide a full node.
 function memoryTile(slots) {
   const [fullest] = nodes.filter(n => n.alive && n.info && pasts[n.name]).map(n => {
-    const line = series('SECONDS', slots, 'memory_bytes', add, [pasts[n.name]]), used = line.findLast(v => v !== null) ?? 0, limit = Number(n.info.maxmemory);
+    const line = series('SECONDS', slots, 'memory_bytes', add, [pasts[n.name]]), used = line.findLast(v => v !== null) ?? 0, limit = Number(limiting(n).info.maxmemory);
     const gain = n.info.compressed_values > 0 ? `compressed ${Number(n.info.compression_ratio).toFixed(1)}×` : '';
     return {name: n.name, line, used, limit, gain, share: limit ? used / limit : 0};
   }).sort((a, b) => b.share - a.share || b.used - a.used);
@@ -311,5 +319,5 @@ function big() {
   if (sharded) gaps.push(...nodes.filter(n => !n.alive).map(n => `${n.name} is not responding, so keys in the shards that it still leads are not included.`));
   $('unsurveyed').textContent = [...new Set(gaps)].join('\n');
   rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), gaps.length ? '' : 'No keys.');
-  $('by').replaceChildren(...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));
+  refill($('by'), ...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));
 }

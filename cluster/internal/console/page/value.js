@@ -233,7 +233,7 @@ function showRows(i, rows) {
 // offerLayouts shows the forms of a stream.
 function offerLayouts(i) {
   $('form').hidden = false;
-  $('form').replaceChildren(...Object.entries(i.layouts).map(([form, layout]) => el('button', {ariaPressed: String(layout === layoutOf(i)), onclick: () => restart({form})}, form)));
+  refill($('form'), ...Object.entries(i.layouts).map(([form, layout]) => el('button', {ariaPressed: String(layout === layoutOf(i)), onclick: () => restart({form})}, form)));
 }
 
 // jsonTokens returns the tokens of a JSON object or array, or null for any other text. It never converts a token, so numbers keep their digits,
@@ -278,5 +278,5 @@ function showString(i) {
   i.shown = forms[i.form] ? i.form : tokens ? 'JSON' : words === null || words.includes('\0') ? 'Hex' : 'Text';
   $('value').replaceChildren(i.value ? el('pre', {}, ...forms[i.shown]()) : el('p', {className: 'quiet'}, 'The string is empty.'));
   $('form').hidden = false;
-  $('form').replaceChildren(...Object.keys(forms).map(f => el('button', {ariaPressed: String(f === i.shown), onclick: () => { i.form = f; showString(i); }}, f)));
+  refill($('form'), ...Object.keys(forms).map(f => el('button', {ariaPressed: String(f === i.shown), onclick: () => { i.form = f; showString(i); }}, f)));
 }

@@ -28,7 +28,7 @@ async function show() {
     document.querySelector('header').hidden = false;
     turnTo(view);
     await update();
-  })().catch(e => { failed = e; });
+  }, words => say('critical', words))().catch(e => { failed = e; });
   if (own === round && $('login').hidden) timer = setTimeout(show, pause);
   if (failed) throw failed;
 }

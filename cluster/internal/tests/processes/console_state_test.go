@@ -3,17 +3,21 @@
 package processes
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // startBalancer returns the URL of a load balancer that sends each request to the next address.
@@ -49,7 +53,7 @@ func TestBrowserTellsTheTruthAboutACluster(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	require.NoError(t, os.WriteFile(secret, []byte("the secret of this test's cluster"), 0o600))
 	r := startTrio(t, "--cluster-secret-file", secret, "--maxmemory", "200mb")
-	_, followers := r.roles()
+	leader, followers := r.roles()
 	here, page := r.addresses[followers[0]], "http://"+r.web[followers[0]]
 	c := dialBackstage(t, here)
 	b := startBrowser(t)
@@ -104,8 +108,137 @@ func TestBrowserTellsTheTruthAboutACluster(t *testing.T) {
 		r.kill(followers[1])
 		r.startNode(followers[1])
 		r.awaitReady(followers[1])
+		r.await(func() bool {
+			return statusWith(t, r.web[followers[1]], balancer, first) == http.StatusUnauthorized
+		}, "the restarted node does not learn of the logout")
 		expect(http.StatusOK, second)
-		expect(http.StatusUnauthorized, first)
 	})
 	c.do(strings.Fields("ACL SETUSER default nopass")...)
+
+	b.check("memory is visible on a phone", page+"/#overview", 390, func(t *testing.T) {
+		b.await(alive + " && " + fitsWindow("#map"))
+		b.eval("document.getElementById('cluster').scrollIntoView({block: 'center'})")
+		b.picture("nodes-390")
+		b.eval("location.hash = 'clients'")
+		b.await(textIs("people", "Disconnect") + " && " + fitsWindow("#people"))
+		b.picture("clients-390")
+	})
+
+	b.check("the lowest maxmemory is the current one", page+"/#overview", 1280, func(t *testing.T) {
+		c.do("CONFIG", "SET", "maxmemory", "400mb")
+		b.await(textIs("attention", "On "+here+": maxmemory is 400 MB, but the lower limit of 200 MB"))
+		assert.NotContains(t, b.eval("document.getElementById('health').textContent"), "Healthy")
+		const drawn = `for (const n of nodes) {
+				n.curve = n.here ? [100, 200, 400, 800].map(mb => [mb << 20, mb / 1000]) : [];
+			}
+			memoryCurve();
+			document.getElementById('curve').innerText`
+		assert.Contains(t, b.eval(drawn), "20.0% with 200 MB")
+		b.picture("limits")
+	})
+
+	b.check("an edit without a quorum has an unknown outcome", page+"/#keys", 1280, func(t *testing.T) {
+		simtest.Long(t)
+		b.allowChanges()
+		b.openKey("whole")
+		b.click("#change", "Edit")
+		r.kill(leader)
+		r.kill(followers[1])
+		b.save("Value", "2")
+		b.await(textIs("objection", "may or may not take effect") + " && " + textIs("objection", "quorum"))
+		b.picture("no-quorum")
+		r.startNode(leader)
+	})
+
+	b.check("stale figures are dimmed", page+"/#overview", 1280, func(t *testing.T) {
+		const dimmed = "getComputedStyle(document.getElementById('overview')).filter.includes('grayscale')"
+		b.await("!!document.querySelector('#map td') && !" + dimmed)
+		r.kill(followers[0])
+		b.await(dimmed + " && " + textIs("health", "The figures are from"))
+		b.picture("stale")
+		r.startNode(followers[0])
+		b.await("!" + dimmed)
+	})
+}
+
+// fitsWindow reports whether all cells of a table can be seen without scrolling sideways.
+func fitsWindow(table string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll('%s :is(th, td)')].every(e =>
+		e.checkVisibility() && e.getBoundingClientRect().right <= 390)`, table)
+}
+
+// manualViewer returns the command with which the manual creates a user for the console.
+func manualViewer(t testing.TB) []string {
+	manual, err := os.ReadFile("../../../../.docs/security.md")
+	require.NoError(t, err)
+	command := regexp.MustCompile(`ACL SETUSER viewer (.*\\\n)*.*`).Find(manual)
+	return strings.Fields(strings.NewReplacer("'", "", `\`, "").Replace(string(command)))
+}
+
+func TestBrowserKeepsTheUsersPlace(t *testing.T) {
+	s, address := startWithPage(t, "--requirepass", "secret")
+	page := "http://" + address
+	c := dialBackstage(t, s.addresses[0])
+	c.do("AUTH", "secret")
+	c.do(manualViewer(t)...)
+	c.do(strings.Fields("ACL SETUSER limited on >s3cret ~* +@all -client|kill -select")...)
+	c.do("SET", "k", "v")
+	c.do("SELECT", "1")
+	c.do("MSET", "user:\xff", "of database 1", "other", "")
+	b := startBrowser(t)
+
+	b.check("the curve asks for more reads", page+"/#overview", 1280, func(*testing.T) {
+		b.logIn("default", "secret")
+		b.await(textIs("curve", "needs more reads") + " && document.getElementById('curve').checkVisibility()")
+	})
+
+	b.check("the manual's viewer selects a database", page+"/#keys", 1280, func(*testing.T) {
+		b.logIn("viewer", "s3cret")
+		b.await(treeIs("k"))
+		b.fill("[name=db]", "1")
+		b.await(treeIs("other", `user:\xff`))
+	})
+
+	b.check("a refusal outlasts a refresh", page+"/#clients", 1280, func(t *testing.T) {
+		b.logIn("limited", "s3cret")
+		b.allowChanges()
+		b.click("#people button", "Disconnect")
+		b.click("#confirm button", "Disconnect")
+		b.await(textIs("clients", "NOPERM"))
+		b.eval("show()")
+		assert.Contains(t, b.eval("document.getElementById('clients').innerText"), "NOPERM")
+		assert.Contains(t, b.eval("document.getElementById('health').innerText"), "Healthy")
+		b.picture("refused")
+
+		b.eval("link('other', 1).click()")
+		b.await(textIs("trouble", "NOPERM"))
+	})
+
+	b.check("a refresh keeps the focus", page+"/#clients", 1280, func(t *testing.T) {
+		b.logIn("default", "secret")
+		b.await(textIs("people", "Disconnect"))
+		for _, button := range []string{"#people td button", "#people th button"} {
+			b.eval(fmt.Sprintf("document.querySelector(%q).focus(); show()", button))
+			assert.Equal(t, true, b.eval(fmt.Sprintf("document.activeElement === document.querySelector(%q)", button)))
+		}
+	})
+
+	b.check("a reload keeps the search and the open key", page+"/#keys", 1280, func(*testing.T) {
+		b.logIn("default", "secret")
+		b.await(treeIs("k"))
+		b.fill("[name=db]", "1")
+		b.choosePattern("#find", true)
+		b.find("u?er:*")
+		b.openKey(`user:\xff`)
+		b.reload()
+		b.await(treeIs(`user:\xff`) + " && " + textIs("value", "of database 1"))
+	})
+
+	b.check("Delete all offers to unlock", page+"/#keys", 1280, func(t *testing.T) {
+		b.logIn("default", "secret")
+		b.await(treeIs("k"))
+		b.click("#purge", "Delete all")
+		b.click("#confirm button", "Allow changes")
+		b.await(textIs("confirm", "Delete all these keys?"))
+	})
 }

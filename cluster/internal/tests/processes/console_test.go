@@ -131,22 +131,6 @@ func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
 	assert.Empty(t, b.faults)
 }
 
-func TestBrowserHidesDeleteAllWhileReadOnly(t *testing.T) {
-	s, page := startWithPage(t)
-	_, err := proctest.Ask(s.addresses[0], "SET", "k", "v")
-	require.NoError(t, err)
-	b := startBrowser(t)
-	const offered = "document.getElementById('purge').checkVisibility()"
-	b.open("http://"+page+"/#keys", 1280, "light")
-	b.await(textIs("found", "1 key"))
-	assert.Equal(t, false, b.eval(offered))
-	b.allowChanges()
-	b.await(offered)
-	b.eval("document.getElementById('lock').click()")
-	b.await("!" + offered)
-	assert.Empty(t, b.faults)
-}
-
 func TestBrowserHeaderIsCompactOnAPhone(t *testing.T) {
 	_, page := startWithPage(t, "--requirepass", "secret")
 	b := startBrowser(t)
@@ -275,7 +259,7 @@ func TestBrowserDrawsTheMemoryCurve(t *testing.T) {
 	s, page := startWithPage(t, "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lhd")
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
-	b.await(visible + "!!document.querySelector('#figures svg') && document.getElementById('curve').hidden")
+	b.await(visible + "!!document.querySelector('#figures svg') && " + textIs("curve", "needs more reads"))
 
 	w := hittest.Seeded(1, 30_000, 2000, 2000)[0]
 	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
@@ -313,6 +297,9 @@ func TestBrowserShowsTheGainOfCompression(t *testing.T) {
 	assert.Regexp(t, `compressed \d+\.\d×`, b.eval(tileText("Memory")))
 	b.open("http://"+page+"/", 390, "light")
 	b.await(textIs("prefixes", " uncompressed)") + " && " + whole)
+	b.await(fitsWindow("#prefixes"))
+	b.eval("document.getElementById('prefixes').scrollIntoView({block: 'center'})")
+	b.picture("prefixes-390")
 	assert.Equal(t, true, b.eval("document.querySelector('#prefixes td').clientWidth > 140"), "room for a prefix")
 	assert.Empty(t, b.faults)
 }
