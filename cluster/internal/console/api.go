@@ -208,7 +208,7 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 	reply, size, err := to.ask(ctx, *left, args...)
 	switch {
 	case err != nil:
-		return failure("ERR there was no reply, so a change may or may not take effect: " + err.Error())
+		return failure("ERR there was no reply, so the command may or may not take effect: " + err.Error())
 	case size > *left:
 		return map[string]int{"cut": size}
 	}

@@ -39,11 +39,11 @@ var errOverdue = errors.New("the request timed out")
 
 // overdue returns errOverdue with its cause, as far as the node knows it.
 func (v *localClient) overdue() error {
-	cause := cmp.Or(v.node.Obstacle(), "the command is blocked, or the server is paused")
+	cause := "the command is blocked, or the server is paused"
 	if v.node.Clustered() {
-		cause += "; check that the cluster has a quorum"
+		cause = "the cluster has no quorum, or the command is blocked or paused"
 	}
-	return fmt.Errorf("%w: %s", errOverdue, cause)
+	return fmt.Errorf("%w, because %s", errOverdue, cmp.Or(v.node.Obstacle(), cause))
 }
 
 // connect creates a client for request r. If the server has a password, the client must still authenticate.

@@ -145,7 +145,8 @@ func TestBrowserTellsTheTruthAboutACluster(t *testing.T) {
 		r.kill(leader)
 		r.kill(followers[1])
 		b.save("Value", "2")
-		b.await(textIs("objection", "may or may not take effect") + " && " + textIs("objection", "quorum"))
+		b.await(textIs("objection", "may or may not take effect"))
+		assert.Regexp(t, "quorum|no shard has a leader", b.eval("document.getElementById('objection').textContent"))
 		b.picture("no-quorum")
 		r.startNode(leader)
 	})
@@ -234,7 +235,7 @@ func TestBrowserKeepsTheUsersPlace(t *testing.T) {
 		b.await(treeIs(`user:\xff`) + " && " + textIs("value", "of database 1"))
 	})
 
-	b.check("Delete all offers to unlock", page+"/#keys", 1280, func(t *testing.T) {
+	b.check("Delete all offers to unlock", page+"/#keys", 1280, func(*testing.T) {
 		b.logIn("default", "secret")
 		b.await(treeIs("k"))
 		b.click("#purge", "Delete all")
