@@ -85,6 +85,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 		cfg.Cluster = true // the write-ahead log is a member's, so the server would open the cluster port
 	}
 	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, netio.Check(cfg, machine.Memory()))
+	noteRunningChanges(cfg, netio.AskRunning(cfg, "INFO", "everything"))
 	if cfg.Member() {
 		cluster.NotePairs(cfg, disk)
 		netio.NotePolicies(cfg)
