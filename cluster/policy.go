@@ -22,6 +22,9 @@ type strictestPolicy struct {
 
 // PolicyChanged implements settings.Cluster.
 func (p settingsPort) PolicyChanged() {
+	if !p.m.linked.Load() { // a restart applies the stored policy before the actor exists; its beats catch up
+		return
+	}
 	p.m.certainly(answered{func(a *memberActor) {
 		a.announcePolicy()
 		a.limitEviction()
