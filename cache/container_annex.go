@@ -195,7 +195,7 @@ func (it item) handOver(k *Key, to *store) []byte {
 	// lists this key's hash. But if any of the job's keys has changed, the container may have been renamed from it, so
 	// assume that the job refers to the container.
 	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool {
-		return j.built && (j.changed.Load() || slices.Contains(j.hashes, k.Hash))
+		return j.built && (j.changed.Load() || j.hashes[k.Hash])
 	})
 	v := st.containers.begin(st.value(it.s))
 	it.row().open(&v)

@@ -7,6 +7,7 @@ import (
 	"duva/cache/hyperloglog"
 	"duva/cache/internal/module"
 	"duva/cache/stream"
+	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -61,10 +62,10 @@ func CostOf(cmd *Command) Cost { return cmd.facts().cost }
 var (
 	unionCost       = Cost{before: func(m meter) { m.all(combineWork) }}
 	scoredUnionCost = Cost{before: func(m meter) { m.all(scoreWork) }}
-	interCost       = Cost{before: func(m meter) { m.probes(m.smallest(), combineWork) }}
-	scoredInterCost = Cost{before: func(m meter) { m.probes(m.smallest(), scoreWork) }}
-	diffCost        = Cost{before: func(m meter) { m.probes(&m.sources()[0], combineWork) }}
-	scoredDiffCost  = Cost{before: func(m meter) { m.probes(&m.sources()[0], scoreWork) }}
+	interCost       = Cost{before: func(m meter) { m.probes(m.smallest(), joinInter, combineWork) }}
+	scoredInterCost = Cost{before: func(m meter) { m.probes(m.smallest(), joinInter, scoreWork) }}
+	diffCost        = Cost{before: func(m meter) { m.probes(&m.sources()[0], joinDiff, combineWork) }}
+	scoredDiffCost  = Cost{before: func(m meter) { m.probes(&m.sources()[0], joinDiff, scoreWork) }}
 	copyCost        = Cost{before: meter.copy}
 	dumpCost        = Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], combineWork) }}
 	renameCost      = Cost{before: meter.rename}
@@ -99,6 +100,19 @@ func (s *Space) performed(c *Call, work Work) {
 	if !c.Below(realWorkLevel) {
 		s.examined(c, work)
 	}
+}
+
+// sieveLevel is the first feature level at which a difference is not charged for the lookups that its types.Sieve
+// saves.
+const sieveLevel = 13
+
+// probed charges for the lookups of an intersection or a difference.
+func (s *Space) probed(c *Call, p types.Probes, each Work) {
+	x := extent{elements: p.Made, bytes: p.MadeBytes}
+	if c.Below(sieveLevel) {
+		x = extent{elements: p.Plain, bytes: p.PlainBytes}
+	}
+	s.performed(c, x.work(each))
 }
 
 // meter passes a call's work to spend, which may panic to abort the script.
@@ -148,7 +162,7 @@ func (m meter) elements(k *Key) int {
 
 // probes charges for looking up k's elements in every source. From realWorkLevel on, the command counts its lookups as
 // it runs, because LIMIT or the first few sources may eliminate most of them.
-func (m meter) probes(k *Key, each Work) {
+func (m meter) probes(k *Key, kind joinKind, each Work) {
 	it, ok := m.space.find(m.call, k)
 	if !ok {
 		return
@@ -163,10 +177,25 @@ func (m meter) probes(k *Key, each Work) {
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
 	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
-		if worst := x.work(each) * (sources - 2); worst > endlessWork {
+		passes := sources - 2
+		if kind == joinDiff && !m.call.Below(sieveLevel) {
+			passes = min(passes, m.siftedPasses())
+		}
+		if worst := x.work(each) * passes; worst > endlessWork {
 			m.spend(worst)
 		}
 	}
+}
+
+// siftedPasses estimates the most work of a difference, in passes over its first source. A small source only counts in
+// proportion to its size; see types.Sieve.
+func (m meter) siftedPasses() int {
+	sources := m.sources()
+	members, lookups := max(m.elements(&sources[0]), 1), 0
+	for i := 1; i < len(sources); i++ {
+		lookups += min(members, types.SmallPart*m.elements(&sources[i]))
+	}
+	return lookups / members
 }
 
 const (
@@ -382,12 +411,6 @@ func (m meter) length(k *Key) int {
 
 // extent is a value's logical size, as clients see it.
 type extent struct{ elements, bytes int }
-
-// add counts one more element.
-func (x *extent) add(element []byte) {
-	x.elements++
-	x.bytes += len(element)
-}
 
 // work returns the cost of reading all bytes and processing every element, where each is the cost per element. A
 // command with a higher cost per element also hashes or compares the bytes, so it pays more for those too.

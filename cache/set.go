@@ -379,9 +379,7 @@ func (s *Space) combineSets(
 		types.Union(sets, rest, f)
 		return
 	}
-	var probed extent
-	probed.elements, probed.bytes = types.Filter(sets, kind == joinInter, rest, f)
-	s.performed(c, probed.work(combineWork))
+	s.probed(c, types.Filter(sets, kind == joinInter, rest, f), combineWork)
 }
 
 func runSInter(s *Space, c *Call)      { combine(s, c, joinInter) }

@@ -58,9 +58,8 @@ func Difference(sets []Set, rest func(members int), f func(member []byte) bool) 
 	Filter(sets, false, rest, f)
 }
 
-// Filter is Intersection if has is set, and otherwise Difference. It returns how often it has read a member or looked
-// for one, and the bytes of these members. Both numbers are equal in all stores.
-func Filter(sets []Set, has bool, rest func(members int), f func(member []byte) bool) (probes, probedBytes int) {
+// Filter is Intersection if has is set, and otherwise Difference.
+func Filter(sets []Set, has bool, rest func(members int), f func(member []byte) bool) (probes Probes) {
 	one := 0
 	for i := range sets {
 		if has && sets[i].size < sets[one].size {
@@ -73,45 +72,69 @@ func Filter(sets []Set, has bool, rest func(members int), f func(member []byte) 
 			others = append(others, finder{m: &sets[i]})
 		}
 	}
+	var sieve Sieve
+	if !has {
+		sieve = NewSieve(sets[0].size, len(others), func(i int) int { return others[i].m.size })
+	}
 	r := newReader(&sets[one])
 	// The reader has sorted a set of integers, however early f ends the search.
-	probes = len(r.order) * min(len(sets), 2)
+	probes.Made = len(r.order) * min(len(sets), 2)
+	probes.Plain = probes.Made
 	forget := func() { // another container has changed, so blocks may have moved
 		r.b = nil
-		for i := range others {
-			others[i].b = nil
-		}
+		r.moves++
 	}
-next:
 	for n := 1; r.next(); n++ {
 		if n%restMembers == 0 && rest != nil {
 			rest(restMembers)
 			forget()
 		}
-		length := r.memberBytes()
-		probes, probedBytes = probes+1, probedBytes+length
-		for i := range others {
-			probes, probedBytes = probes+1, probedBytes+length
-			if others[i].has(r) != has {
-				continue next
-			}
+		if sieve.Due(probes.Made) {
+			fillSieve(&sieve, sets, rest)
+			forget()
+		}
+		i, passed := sieve.Skip(0, uint32(r.hash)), 0
+		for ; i < len(others) && others[i].has(r) == has; passed++ {
+			i = sieve.Skip(i+1, uint32(r.hash))
+		}
+		last := min(len(others)-i, 1) // the lookup that has ruled the member out
+		probes.Add(r.memberBytes(), passed+last, i+last)
+		if i < len(others) {
+			continue
 		}
 		if !r.m.s.visit(f, r.member()) {
 			break
 		}
 		forget()
 	}
-	return probes, probedBytes
+	return probes
+}
+
+// fillSieve fills the Sieve for the difference of sets. See Union for rest.
+func fillSieve(sieve *Sieve, sets []Set, rest func(members int)) {
+	n := 0
+	sieve.Fill(func(i int, note func(uint32)) {
+		for r := newReader(&sets[1+i]); r.next(); {
+			if sets[0].Has(r.member()) {
+				note(uint32(r.hash))
+			}
+			if n++; n%restMembers == 0 && rest != nil {
+				rest(restMembers)
+				r.b = nil
+			}
+		}
+	})
 }
 
 // finder looks for members of a set in the order of their hashes. While they are in the same leaf, it continues where
 // it has stopped.
 type finder struct {
-	m    *Set
-	leaf uint32
-	b    []byte // the leaf; nil: it may have moved
-	i    int    // the members before this one in the leaf have been passed
-	last uint64 // the hash of the last member in the leaf; 0 at first
+	m     *Set
+	leaf  uint32
+	b     []byte // the leaf; it may have moved unless moves is that of the reader
+	moves int
+	i     int    // the members before this one in the leaf have been passed
+	last  uint64 // the hash of the last member in the leaf; 0 at first
 }
 
 // has reports whether the set has the current member of a reader.
@@ -119,8 +142,8 @@ func (s *finder) has(r *reader) bool {
 	if r.hash >= s.last {
 		return s.seek(r)
 	}
-	if s.b == nil {
-		s.b = s.m.at(s.leaf)
+	if s.moves != r.moves {
+		s.b, s.moves = s.m.at(s.leaf), r.moves
 	}
 	b, i := s.b, s.i
 	for hashAt(b, i) < r.hash { // both loops end at the last member at the latest
@@ -142,7 +165,7 @@ func (s *finder) seek(r *reader) bool {
 	}
 	var p path
 	ok := m.find(&p, r.hash, r.member())
-	s.leaf, s.i, s.b = p[0].block, p[0].i, m.at(p[0].block)
+	s.leaf, s.i, s.b, s.moves = p[0].block, p[0].i, m.at(p[0].block), r.moves
 	s.last = hashAt(s.b, count(s.b)-1)
 	return ok
 }
@@ -162,6 +185,7 @@ type reader struct {
 	b      []byte // the leaf that next or member has read; nil: it may have moved
 	at     int    // position of the entry in the leaf
 	size   int    // of the entry, with its length
+	moves  int    // how often blocks may have moved; see finder
 }
 
 func newReader(m *Set) *reader {

@@ -251,6 +251,7 @@ const (
 // Level 13, of release 2.0.0.
 //
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
+//   - cache.sieveLevel: a script is not charged for the lookups that SDIFF and ZDIFF skip
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it
 const (
