@@ -32,12 +32,18 @@ func (s *Stream) needs(r readers, id ID) bool {
 	if r.delivered.Less(id) {
 		return true
 	}
+	_, pending := s.pendingIn(r, id)
+	return pending
+}
+
+// pendingIn returns the first group that has an entry pending.
+func (s *Stream) pendingIn(r readers, id ID) (g Group, ok bool) {
 	for _, g := range r.groups {
 		if _, ok := s.Pending(g, id); ok {
-			return true
+			return g, true
 		}
 	}
-	return false
+	return g, false
 }
 
 // forget removes an entry from every group's pending list, and reports whether any group had it.
@@ -86,7 +92,7 @@ func (s *Stream) TrimEach(t Trim, how References, visit func([]ID)) (removed int
 	if how == KeepReferences {
 		return s.Trim(t), 0
 	}
-	r := s.readers()
+	r, pending := s.readers(), held{}
 	for rank, entire := 1, true; entire && rank <= s.Nodes && (t.ByID || s.Length > t.Length); {
 		n := s.nodeAt(rank)
 		entire = t.covers(&n, s.Length)
@@ -100,7 +106,7 @@ func (s *Stream) TrimEach(t Trim, how References, visit func([]ID)) (removed int
 				if t.ByID && !e.ID.Less(t.ID) {
 					break
 				}
-				if lookups += max(1, len(r.groups)); how != OnlyAcknowledged || !s.needs(r, e.ID) {
+				if lookups += max(1, len(r.groups)); how != OnlyAcknowledged || !s.holds(r, &pending, e.ID) {
 					gone, ids = append(gone, at), append(ids, e.ID)
 					s.Length--
 				}

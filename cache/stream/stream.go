@@ -44,6 +44,7 @@ type Memory struct {
 	name      []byte        // of a producer
 	content   [idBytes]byte // see NameOf
 	groups    []Group       // see readers
+	held      []ID          // see holds
 	positions []int         // of the entries of a node that are trimmed
 
 	radixIDs [][idBytes]byte // see radixNodesOf
