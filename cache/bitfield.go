@@ -45,8 +45,8 @@ func parseFieldType(arg []byte) (t fieldType, ok bool) {
 
 // nextFieldOperation reads the operation at the beginning of args and returns the arguments after it. Options such as OVERFLOW change
 // mode, which holds for the operations behind them. action is 0 if there is no further operation. If the operation is invalid,
-// nextFieldOperation appends the error to the reply.
-func nextFieldOperation(c *Call, args [][]byte, mode *overflow) (o fieldOperation, rest [][]byte, ok bool) {
+// fault is the error reply.
+func nextFieldOperation(args [][]byte, mode *overflow) (o fieldOperation, rest [][]byte, fault string) {
 	for len(args) > 1 && Is(args[0], "overflow") {
 		switch {
 		case Is(args[1], "wrap"):
@@ -56,15 +56,14 @@ func nextFieldOperation(c *Call, args [][]byte, mode *overflow) (o fieldOperatio
 		case Is(args[1], "fail"):
 			*mode = failing
 		default:
-			c.Reply.Error("ERR Invalid OVERFLOW type specified")
-			return o, nil, false
+			return o, nil, "ERR Invalid OVERFLOW type specified"
 		}
 		args = args[2:]
 	}
 	n := 4
 	switch {
 	case len(args) == 0:
-		return o, nil, true
+		return o, nil, ""
 	case len(args) >= 3 && Is(args[0], "get"):
 		o.action, n = 'g', 3
 	case len(args) >= 4 && Is(args[0], "set"):
@@ -72,23 +71,22 @@ func nextFieldOperation(c *Call, args [][]byte, mode *overflow) (o fieldOperatio
 	case len(args) >= 4 && Is(args[0], "incrby"):
 		o.action = 'i'
 	default:
-		c.Reply.Error(ErrSyntax)
-		return o, nil, false
+		return o, nil, ErrSyntax
 	}
 	o.overflow = *mode
+	var ok bool
 	if o.fieldType, ok = parseFieldType(args[1]); !ok {
-		c.Reply.Error(errFieldType)
-		return o, nil, false
+		return o, nil, errFieldType
 	}
-	if o.at, ok = parseBitOffset(c, args[2], o.bits); !ok {
-		return o, nil, false
+	if o.at, ok = parseBitOffset(args[2], o.bits); !ok {
+		return o, nil, errBitOffset
 	}
 	if n == 4 {
-		if o.operand, ok = parseInteger(c, args[3]); !ok {
-			return o, nil, false
+		if o.operand, ok = ParseInt(args[3]); !ok {
+			return o, nil, ErrNotInteger
 		}
 	}
-	return o, args[n:], true
+	return o, args[n:], ""
 }
 
 // OnlyReadsFields reports whether a BITFIELD command has no operation that may change its key. The operations may be invalid.
@@ -107,12 +105,12 @@ func OnlyReadsFields(args [][]byte) bool {
 }
 
 // surveyFields checks all operations of a call, and returns their number and the length of the string that they need to write.
-func surveyFields(c *Call) (operations, length int, ok bool) {
+func surveyFields(args [][]byte) (operations, length int, fault string) {
 	var mode overflow
-	for args := c.Args[2:]; ; operations++ {
-		o, rest, ok := nextFieldOperation(c, args, &mode)
-		if !ok || o.action == 0 {
-			return operations, length, ok
+	for args = args[2:]; ; operations++ {
+		o, rest, fault := nextFieldOperation(args, &mode)
+		if fault != "" || o.action == 0 {
+			return operations, length, fault
 		}
 		if o.action != 'g' {
 			length = max(length, (o.at+o.bits+7)/8)
@@ -121,9 +119,16 @@ func surveyFields(c *Call) (operations, length int, ok bool) {
 	}
 }
 
+// fieldsPad is Command.pads for BITFIELD.
+func fieldsPad(args [][]byte) bool {
+	_, _, fault := surveyFields(args)
+	return fault == ""
+}
+
 func runBitField(s *Space, c *Call) {
-	operations, length, ok := surveyFields(c)
-	if !ok {
+	operations, length, fault := surveyFields(c.Args)
+	if fault != "" {
+		c.Reply.Error(fault)
 		return
 	}
 	if length == 0 {
@@ -144,7 +149,7 @@ func runBitField(s *Space, c *Call) {
 	var mode overflow
 	c.Reply.Array(operations)
 	for args := c.Args[2:]; ; {
-		o, rest, _ := nextFieldOperation(c, args, &mode)
+		o, rest, _ := nextFieldOperation(args, &mode)
 		if o.action == 0 {
 			break
 		}
@@ -164,8 +169,9 @@ func runBitField(s *Space, c *Call) {
 }
 
 func runBitFieldRO(s *Space, c *Call) {
-	operations, length, ok := surveyFields(c)
-	if !ok {
+	operations, length, fault := surveyFields(c.Args)
+	if fault != "" {
+		c.Reply.Error(fault)
 		return
 	}
 	if length > 0 {
@@ -184,7 +190,7 @@ func (s *Space) readFields(c *Call, operations int) {
 	var mode overflow
 	c.Reply.Array(operations)
 	for args := c.Args[2:]; ; {
-		o, rest, _ := nextFieldOperation(c, args, &mode)
+		o, rest, _ := nextFieldOperation(args, &mode)
 		if o.action == 0 {
 			return
 		}

@@ -14,9 +14,8 @@ const (
 	errBit       = "ERR bit is not an integer or out of range"
 )
 
-// parseBitOffset reads the position of a bit. With a width, "#n" is the position of the n-th field of that width. If the position is
-// invalid, parseBitOffset appends the error to the reply.
-func parseBitOffset(c *Call, arg []byte, width int) (offset int, ok bool) {
+// parseBitOffset reads the position of a bit. With a width, "#n" is the position of the n-th field of that width.
+func parseBitOffset(arg []byte, width int) (offset int, ok bool) {
 	digits, counted := arg, false
 	if width > 0 {
 		digits, counted = bytes.CutPrefix(arg, []byte("#"))
@@ -26,20 +25,33 @@ func parseBitOffset(c *Call, arg []byte, width int) (offset int, ok bool) {
 		n *= int64(width) // it may overflow, as in Redis
 	}
 	if !ok || n < 0 || n>>3 >= maxStringBytes {
-		c.Reply.Error(errBitOffset)
 		return 0, false
 	}
 	return int(n), true
 }
 
-func runSetBit(s *Space, c *Call) {
-	at, ok := parseBitOffset(c, c.Args[2], 0)
+// parseSetBit reads the arguments of SETBIT. fault is the error reply, or "".
+func parseSetBit(args [][]byte) (at int, on int64, fault string) {
+	at, ok := parseBitOffset(args[2], 0)
 	if !ok {
-		return
+		return 0, 0, errBitOffset
 	}
-	on, ok := ParseInt(c.Args[3])
-	if !ok || on&^1 != 0 {
-		c.Reply.Error(errBit)
+	if on, ok = ParseInt(args[3]); !ok || on&^1 != 0 {
+		return 0, 0, errBit
+	}
+	return at, on, ""
+}
+
+// setBitPads is Command.pads for SETBIT.
+func setBitPads(args [][]byte) bool {
+	_, _, fault := parseSetBit(args)
+	return fault == ""
+}
+
+func runSetBit(s *Space, c *Call) {
+	at, on, fault := parseSetBit(c.Args)
+	if fault != "" {
+		c.Reply.Error(fault)
 		return
 	}
 	k := &c.Keys[0]
@@ -76,8 +88,9 @@ func (s *Space) keep(c *Call, k *Key, it item) {
 }
 
 func runGetBit(s *Space, c *Call) {
-	at, ok := parseBitOffset(c, c.Args[2], 0)
+	at, ok := parseBitOffset(c.Args[2], 0)
 	if !ok {
+		c.Reply.Error(errBitOffset)
 		return
 	}
 	it, ok := s.readString(c, &c.Keys[0])

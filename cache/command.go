@@ -49,6 +49,7 @@ type Command struct {
 	// 0: none. See Call.Reach.
 	Reach int
 	reach func(args [][]byte) int64 // returns that length if several arguments decide it; it may be nil
+	pads  func(args [][]byte) bool  // reports whether the arguments are valid and write there; Reach and reach need it
 
 	// growth returns the bytes that a call adds beside its arguments, if Reach cannot tell: see moduleGrowth. It may be nil.
 	growth func(*Space, *Call) int64

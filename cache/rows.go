@@ -94,7 +94,7 @@ var generalCommands = []Command{
 		Group: "string", Since: "1.0.0", Complexity: "O(1)", Summary: "Sets the string value of a key if the key does not exist",
 		ReplacedBy: "`SET` with the `NX` argument", DeprecatedSince: "2.6.12"},
 	{Name: "setrange", Syntax: "key offset value", Flags: Write | DenyOOM, Reach: 2, KeyAccess: "RW update", Run: runSetRange,
-		private: patchesString | borrows, form: replicacmd.Itself, fate: Kept,
+		private: patchesString | borrows, form: replicacmd.Itself, fate: Kept, pads: setRangePads,
 		Group: "string", Since: "2.2.0", Complexity: "O(M) where M is the length of the value", Summary: "Overwrites a part of a string from an offset on, extending the string if necessary"},
 	{Name: "strlen", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: runStrLen, Traits: Brief,
 		Group: "string", Since: "2.2.0", Complexity: "O(1)", Summary: "Returns the length of the string stored at a key"},

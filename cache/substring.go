@@ -31,6 +31,12 @@ func runAppend(s *Space, c *Call) {
 	c.Reply.Int(int64(length))
 }
 
+// setRangePads is Command.pads for SETRANGE.
+func setRangePads(args [][]byte) bool {
+	offset, ok := ParseInt(args[2])
+	return ok && len(args[3]) > 0 && offset <= maxStringBytes-int64(len(args[3]))
+}
+
 func runSetRange(s *Space, c *Call) {
 	offset, ok := parseInteger(c, c.Args[2])
 	if !ok {

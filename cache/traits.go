@@ -118,6 +118,6 @@ func (c *Command) inherit() {
 	c.Traits, c.DatabaseAt = from.Traits|inTable, from.DatabaseAt
 	c.private = from.private
 	c.form, c.fate, c.event = from.form, from.fate, from.event
-	c.reach, c.access = from.reach, from.access
+	c.reach, c.pads, c.access = from.reach, from.pads, from.access
 	c.cost, c.foresee = from.cost, from.foresee
 }

@@ -20,19 +20,26 @@ const (
 
 // Set is JSON.SET.
 var Set = command(func(c *call) error {
-	when := always
-	for _, option := range c.Args[4:] {
+	when, err := parseCondition(c.Args[4:])
+	if err != nil {
+		return err
+	}
+	return c.write("json.set", func(v jsondoc.Value) (jsondoc.Value, error) { return c.set(v, when) })
+})
+
+func parseCondition(options [][]byte) (when condition, err error) {
+	for _, option := range options {
 		switch {
 		case when == always && module.Is(option, "nx"):
 			when = ifMissing
 		case when == always && module.Is(option, "xx"):
 			when = ifExists
 		default:
-			return replyError(module.ErrSyntax)
+			return when, replyError(module.ErrSyntax)
 		}
 	}
-	return c.write("json.set", func(v jsondoc.Value) (jsondoc.Value, error) { return c.set(v, when) })
-})
+	return when, nil
+}
 
 // Merge is JSON.MERGE.
 var Merge = command(func(c *call) error { return c.write("json.merge", c.merge) })

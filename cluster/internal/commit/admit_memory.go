@@ -233,6 +233,9 @@ type estimate struct {
 func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusable bool) {
 	for c := first; c != nil; c = c.Next {
 		g := w.space.Growth(c)
+		if g.Fails && c == first && g.Value >= w.limit {
+			sum.Fails, g.Value = true, 0
+		}
 		if g.Copies {
 			sum.Most = min(sum.Most+w.ahead+sum.content, maxCopied)
 		}
@@ -266,6 +269,9 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	case g.Brings == 0, c.Cmd == entry.Load, r.Pop:
 	case refusable && max(g.Brings, g.Value) >= w.limit: // it wouldn't fit even if every key were evicted
 		return noRoom
+	case g.Fails && !w.settled: // a write in flight may replace the key, and then the value can never fit
+		w.starved = true
+		return waitsForRoom
 	case g.Brings <= min(w.bytes, w.headroom):
 	case g.Brings <= max(w.bytes, w.reach), !w.settled && (refusable || w.reach > 0):
 		// Evictions will make room, or the estimates of the writes in flight may turn out too high.

@@ -252,6 +252,7 @@ const (
 //
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
 //   - cache.sieveLevel: a script is not charged for the lookups that SDIFF and ZDIFF skip
+//   - cache.validPaddingLevel: an invalid SETBIT, SETRANGE or BITFIELD needs no room in a script's memory budget
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it
 const (
