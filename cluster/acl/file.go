@@ -71,6 +71,9 @@ func (us *Users) Load(file, text string) (*Users, error) {
 // shows no rule that may have a password.
 func (us *Users) faults(name string, rules []string) (all []string) {
 	u, other := us.newUser(name), false
+	if at := slices.IndexFunc(rules, isComment); at >= 0 { // its words are not rules
+		return append(us.faults(name, rules[:at]), trailingComment)
+	}
 	joined, err := joinSelectors(rules)
 	if err != nil {
 		return []string{"Unmatched parenthesis in selector definition"}

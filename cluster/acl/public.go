@@ -14,6 +14,9 @@ func (e *RuleError) Public(rules []string) string {
 	if joined, err := joinSelectors(rules); err == nil {
 		rules = joined
 	}
+	if isComment(e.Rule) {
+		return trailingComment
+	}
 	at := slices.Index(rules, e.Rule)
 	if e.Reason != badSyntax || at < 0 {
 		return e.Reason
@@ -31,6 +34,15 @@ func (e *RuleError) Public(rules []string) string {
 		text += ", '" + word + "'"
 	}
 	return text
+}
+
+const trailingComment = "A comment cannot follow the rules, where # begins a password hash: move the comment to a " +
+	"line of its own"
+
+// isComment reports whether a rule begins a comment, and is not a mistyped password hash.
+func isComment(rule string) bool {
+	text, marked := strings.CutPrefix(rule, "#")
+	return marked && (text == "" || len(text) < len(digest{}) && strings.Trim(text, "0123456789abcdefABCDEF") != "")
 }
 
 // hiddenRule matches a syntax error for which Public has withheld the rule, because it may be a password.
