@@ -25,6 +25,7 @@ type assignment struct {
 	// probably a password that begins with two dashes.
 	valueOf string
 
+	inLine   bool // it is a line of a file, so quotes have decided where its words end
 	included bool // it is in a file that another file or a flag includes
 	wrap     wrapping
 }
@@ -102,7 +103,7 @@ func (r *fileReader) line(line, source string, wrap wrapping) {
 		r.faults = append(r.faults, wrap.fault(words[0], source))
 		return
 	}
-	r.add(assignment{name: words[0], words: words[1:], source: source, wrap: wrap})
+	r.add(assignment{name: words[0], words: words[1:], source: source, inLine: true, wrap: wrap})
 }
 
 // garbled returns the reason why a line does not have the form of a setting, or "".

@@ -45,7 +45,7 @@ func (c *Config) Rewrite(file []byte) []byte {
 		r.setting(&Settings[i], c)
 	}
 	for _, f := range foreign {
-		if c.loaded != nil && f.text(c) != f.text(c.loaded) {
+		if c.loaded != nil && (f.text(c) != f.text(c.loaded) || r.outdates(f, c)) {
 			r.moveToEnd(&f.Setting, []fileValue{{text: quoted(f.text(c))}})
 		}
 	}
@@ -109,6 +109,14 @@ func (r *rewriter) read(line string, found map[string]string) {
 	r.lines = append(r.lines, line)
 }
 
+// outdates reports whether the file has another value for a setting of Redis than c, as it does if CONFIG SET has
+// restored the first value since an earlier rewrite.
+func (r *rewriter) outdates(f *foreignSetting, c *Config) bool {
+	at, inFile := r.at[&f.Setting], Config{}
+	return f.Runtime && len(at) > 0 && f.put(&inFile, strings.Join(f.lenient(r.words[at[len(at)-1]]), " ")) == nil &&
+		f.text(&inFile) != f.text(c)
+}
+
 // fileValue is the value in a line. If it is not forced, it only replaces the value of an existing line.
 type fileValue struct {
 	text   string
@@ -130,19 +138,22 @@ func (r *rewriter) setting(s *Setting, c *Config) {
 	if c.inFolder && !s.Runtime && s.Kind != Users && !c.places.outside[s] && s.text(c) == s.text(c.firstInForce()) {
 		return // the operator may have changed join for the next start, and a relative dir lets the folder move
 	}
-	from := c
-	if settled := c.firstInForce(); c.loaded != nil && s.Kind != Path && s.Kind != Users && s.text(c) == s.text(settled) {
+	from, changed := c, s.text(c) != s.text(c.firstInForce())
+	// The start derives a switch such as appendonly only if no line gives it.
+	fixed := s.Kind == Path || s.Kind == Users || s.Kind == YesNo && s.Runtime && c.settled != nil && len(r.at[s]) > 0
+	if c.loaded != nil && !changed && !fixed {
 		from = c.loaded
 	}
 	if c.places.included[s] && s.Kind != Users {
-		if s.text(c) != s.text(c.firstInForce()) {
+		if changed {
 			r.moveToEnd(s, s.overriding(c))
 		} else if c.settled != nil && s.Runtime && len(r.at[s]) > 0 { // an earlier rewrite may have written another value
 			r.moveToEnd(s, s.overriding(c.loaded))
 		}
 		return
 	}
-	for _, v := range s.fileValues(from) {
+	values := s.fileValues(from)
+	for _, v := range values {
 		switch left := r.at[s]; {
 		case len(left) > 0:
 			n := left[0]
@@ -151,7 +162,7 @@ func (r *rewriter) setting(s *Setting, c *Config) {
 				v.text = r.words[n][0] // keep the user's word for the same value; Redis may know only that one
 			}
 			r.lines[n] = r.names[n] + " " + v.text
-		case v.forced:
+		case v.forced, changed && len(values) == 1: // the default may depend on other settings, as that of fsync does
 			r.add(s, v)
 		}
 	}

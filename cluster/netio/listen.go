@@ -20,11 +20,13 @@ import (
 // Listeners are the open sockets of a server that accept connections.
 type Listeners []net.Listener
 
+var errNoListeners = errors.New("no address to listen on")
+
 // Listen opens all addresses of the configuration. If one has port 0, the system chooses a free one: see Port.
 func Listen(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 	ls, err := openAll(cfg.Endpoints(), cfg, log)
 	if err == nil && len(ls) == 0 {
-		return nil, errors.New("no address to listen on")
+		return nil, errNoListeners
 	}
 	return ls, err
 }

@@ -25,12 +25,19 @@ func (s *Server) Relisten(cfg *config.Config) error {
 		return nil
 	}
 	kept, surplus, missing := s.listeners.match(cfg.Endpoints())
-	added, err := openAll(missing, cfg, s.log)
+	openMissing := func() (Listeners, error) {
+		added, err := openAll(missing, cfg, s.log)
+		if err == nil && len(kept)+len(added) == 0 { // all addresses are optional, and the next start would fail
+			err = errNoListeners
+		}
+		return added, err
+	}
+	added, err := openMissing()
 	if errors.Is(err, errAddressInUse) && !sameBind {
 		// An old listener may occupy the port, because 127.0.0.1 and * overlap. Close the old ones first.
 		s.loopbacks.closeFor(surplus)
 		surplus.Close()
-		if added, err = openAll(missing, cfg, s.log); err != nil {
+		if added, err = openMissing(); err != nil {
 			_, _, missing = kept.match(old.Endpoints())
 			surplus, _ = openAll(missing, old, s.log) // openAll has closed the new ones, so the old addresses are free
 			s.serveAll(surplus)

@@ -53,7 +53,10 @@ func loadUsers(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users
 		if line.Name == acl.Default {
 			line.Rules = renewCopy(line.Rules, cfg.RequirePass)
 		}
-		next, err := users.Set(line.Name, append([]string{"reset"}, line.Rules...)...)
+		next, err := users.Set(line.Name, "reset") // separately, because the line may have the greatest length
+		if err == nil {
+			next, err = next.Set(line.Name, line.Rules...)
+		}
 		var rule *acl.RuleError
 		if errors.As(err, &rule) {
 			err = errors.New(rule.Public(line.Rules))
@@ -95,17 +98,18 @@ func readACLFile(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Use
 	}
 	lines, namesDefault := strings.Split(text, "\n"), false
 	for i, line := range lines {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") {
-			line = ""
+		if config.Invisible(line) != "" && !isSavedUser(users, line) {
+			line = strings.TrimSpace(line) // in a saved line, a trailing no-break space belongs to the last rule
 		}
-		if words := acl.Words(line); isDefault(words) {
-			namesDefault = true
-			if copyIn(words) >= 0 {
-				line = strings.Join(renewCopy(words, cfg.RequirePass), " ")
-			}
+		if strings.HasPrefix(strings.TrimSpace(line), "#") {
+			line = ""
 		}
 		if what := config.Invisible(line); what != "" && !isSavedUser(users, line) {
 			return nil, fmt.Errorf("%s:%d has %s: type the line again, or give such a password by its hash", path, i+1, what)
+		}
+		if words := acl.Words(line); isDefault(words) {
+			namesDefault = true
+			line = strings.Join(renewCopy(words, cfg.RequirePass), " ")
 		}
 		lines[i] = line
 	}
@@ -131,6 +135,9 @@ func isDefault(words []string) bool {
 
 // isSavedUser reports whether a line is exactly as ACL SAVE writes it. Its names and patterns may have any characters.
 func isSavedUser(users *acl.Users, line string) bool {
+	if words := acl.Words(line); isDefault(words) {
+		line = strings.Join(renewCopy(words, ""), " ")
+	}
 	loaded, err := users.Load("", line)
 	return err == nil && slices.ContainsFunc(loaded.All(), func(u *acl.User) bool { return u.String() == line })
 }
@@ -211,7 +218,10 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 	n.withFiles(func() {
 		users := n.Users()
 		text := markCopyIn(users.File(), lastingPassword(n.Config(), n.ports.Files))
-		err := writePrivate(n.ports.Files, path, text)
+		err := checkLength(len(text), maxACLBytes, "delete users or shorten their rules")
+		if err == nil {
+			err = writePrivate(n.ports.Files, path, text)
+		}
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)
 			done(errors.New(errACLSave))
@@ -329,6 +339,14 @@ func ignoresPasswordFile(n *Node, changed *rotation) bool {
 		password = changed.next
 	}
 	return users.Authenticate(acl.Default, []byte(password)) == nil && slices.Contains(users.Default().Flags(), "on")
+}
+
+// checkLength returns an error if a file would be too long for the next start to read it.
+func checkLength(bytes, limit int, remedy string) error {
+	if bytes > limit {
+		return fmt.Errorf("the file would have %d bytes, but the server reads at most %d: %s", bytes, limit, remedy)
+	}
+	return nil
 }
 
 // writePrivate replaces a file that has the hashes of passwords.

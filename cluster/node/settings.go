@@ -206,6 +206,9 @@ func (n *Node) tryRewrite() error {
 		cfg.Users = withCopyMarked(cfg.Users, cfg.PasswordSource().Replaced)
 	}
 	text := cfg.Rewrite(old)
+	if err := checkLength(len(text), maxSettingsBytes, "move the users to an aclfile"); err != nil {
+		return err
+	}
 	if config.HasSecret(text) {
 		disk = vfs.Private(disk)
 	}
