@@ -230,7 +230,7 @@ func (s *selector) keyRules() string {
 	list := make([]string, len(s.keys))
 	for i, k := range s.keys {
 		list[i] = map[use]string{reads: "%R~", writes: "%W~", anyUse: "~"}[k.allows] + k.text
-		if list[i] == "~*" && i < len(list)-1 { // no pattern may follow "~*"
+		if list[i] == "~*" && len(list) > 1 { // "~*" drops the patterns before it, and none may follow it
 			list[i] = "%RW~*"
 		}
 	}

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"errors"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -18,40 +19,35 @@ import (
 	"duva/persist/vfs"
 )
 
-// storedServer is a node that starts from the files on its disk.
-type storedServer struct {
-	t    *testing.T
-	disk *vfs.Sim
+// filesOn finds the files of /etc on a disk.
+func filesOn(disk vfs.Disk) node.FindFile {
+	return func(path string) (vfs.Disk, string, error) { return disk, strings.TrimPrefix(path, "/etc/"), nil }
 }
 
-// load reads the files as the program does when it starts.
-func (s *storedServer) load() (*config.Config, *acl.Users) {
-	read := func(name string) ([]byte, error) { return vfs.ReadFile(s.disk, name, 1<<30) }
-	text, _ := read("duva.conf")
+// loadStored reads the configuration and the users as the program does when it starts.
+func loadStored(disk vfs.Disk) (*config.Config, *acl.Users, error) {
+	read := func(name string) ([]byte, error) { return vfs.ReadFile(disk, name, 1<<30) }
 	cfg, err := config.Load([]string{"duva.conf"}, nil, read)
-	require.NoError(s.t, err, "%.2000s", text)
-	users, err := node.LoadUsers(cfg, s.find)
-	require.NoError(s.t, err, "%.2000s", text)
-	return cfg, users
+	if err != nil {
+		return nil, nil, err
+	}
+	users, err := node.LoadUsers(cfg, filesOn(disk))
+	return cfg, users, err
 }
 
-func (s *storedServer) find(path string) (vfs.Disk, string, error) {
-	return s.disk, strings.TrimPrefix(path, "/etc/"), nil
-}
-
-// runStored runs a test with a node that has the given configuration file, and an empty ACL file.
-func runStored(t *testing.T, file string, seeds int, test func(*testing.T, *nodetest.World, *storedServer)) {
-	s := &storedServer{t: t}
+// fromFile returns options for a node that has the given configuration file, and an empty ACL file.
+func fromFile(file string, seeds int) nodetest.Options {
 	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
-		s.disk = vfs.NewSim(imageOf("duva.conf", file, "users.acl", ""), vfs.Faults{}, vfs.Mildest)
-		loaded, users := s.load()
-		*cfg, ports.Users, ports.Files = *loaded, users, s.find
+		disk := ports.Disk
+		written := errors.Join(vfs.WriteFile(disk, "duva.conf", []byte(file)), vfs.WriteFile(disk, "users.acl", nil))
+		loaded, users, err := loadStored(disk)
+		if err = errors.Join(written, err); err != nil {
+			panic(err)
+		}
+		*cfg, ports.Users, ports.Files = *loaded, users, filesOn(disk)
 		return node.New(sys, cfg, ports)
 	}
-	nodetest.Run(t, nodetest.Options{Node: start, Seeds: seeds}, func(t *testing.T, w *nodetest.World) {
-		s.t = t
-		test(t, w, s)
-	})
+	return nodetest.Options{Node: start, Seeds: seeds}
 }
 
 // awkwardText returns a short text with bytes that mean something in a file.
@@ -84,20 +80,22 @@ var storedFiles = map[string]string{
 func TestTheUsersSurviveARewriteAndARestart(t *testing.T) {
 	for name, file := range storedFiles {
 		t.Run(name, func(t *testing.T) {
-			runStored(t, file, 0, func(t *testing.T, w *nodetest.World, s *storedServer) {
+			nodetest.Run(t, fromFile(file, 0), func(t *testing.T, w *nodetest.World) {
 				w.Pipeline(words("AUTH first"), words("ACL SETUSER admin on nopass ~* &* +@all")).Wait()
 				for range 25 {
 					commands := [][]string{words("AUTH admin x")}
 					for range 12 {
 						name := []string{awkwardText(w.Rand), "ann", "default"}[w.Rand.IntN(3)]
-						commands = append(commands, []string{"ACL", "SETUSER", name, randomRule(w.Rand), randomRule(w.Rand)})
+						command := []string{"ACL", "SETUSER", name, randomRule(w.Rand), randomRule(w.Rand)}
+						commands = append(commands, command)
 					}
 					commands = append(commands, [][]string{
 						words("PING"), {"CONFIG", "SET", "requirepass", awkwardText(w.Rand)},
 						words("CONFIG SET acl-pubsub-default allchannels"),
 					}[w.Rand.IntN(3)], words("ACL SAVE"), words("CONFIG REWRITE"))
 					require.Equal(t, "+OK", w.Pipeline(commands...).Wait()[len(commands)-1])
-					_, users := s.load()
+					_, users, err := loadStored(w.Disk)
+					require.NoError(t, err)
 					require.Equal(t, w.Node.Users().File(), users.File())
 				}
 			})
@@ -110,7 +108,7 @@ func TestTheLongestUsersAreEitherStoredOrRefused(t *testing.T) {
 	pattern := "~" + strings.Repeat("x", acl.MaxRuleBytes-len("off ~ &* -@all"))
 	for name, file := range storedFiles {
 		t.Run(name, func(t *testing.T) {
-			runStored(t, file, 1, func(t *testing.T, w *nodetest.World, s *storedServer) {
+			nodetest.Run(t, fromFile(file, 1), func(t *testing.T, w *nodetest.World) {
 				save := map[string]string{"user lines": "CONFIG REWRITE", "aclfile": "ACL SAVE"}[name]
 				for _, count := range []int{1, 260} {
 					require.NoError(t, w.Node.UpdateUsers(func(users *acl.Users) (_ *acl.Users, err error) {
@@ -124,7 +122,8 @@ func TestTheLongestUsersAreEitherStoredOrRefused(t *testing.T) {
 					}))
 					reply := w.Pipeline(words("AUTH first"), words(save)).Wait()[1]
 					assert.Equal(t, count == 1, reply == "+OK", reply)
-					_, users := s.load()
+					_, users, err := loadStored(w.Disk)
+					require.NoError(t, err)
 					assert.Len(t, users.All(), 2)
 				}
 			})
