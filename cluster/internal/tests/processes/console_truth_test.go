@@ -137,7 +137,8 @@ func TestBrowserShowsAndChangesTheRightData(t *testing.T) {
 			b.logIn("app", "s3cret")
 		},
 		"after a login in another tab": func() {
-			b.eval(`void fetch('api/login', {method: 'POST', body: '{"user": "app", "password": "s3cret"}'}).then(show)`)
+			b.eval(`void fetch('api/login',
+				{method: 'POST', body: '{"user": "app", "password": "s3cret"}'}).then(show)`)
 		},
 	} {
 		check("the page is clean "+name, [][]string{{"SET", "salary", "top secret"}}, func(t *testing.T) {
