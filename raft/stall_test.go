@@ -72,6 +72,7 @@ func TestIdleFollowersWithHungDisksDoNotTakeOver(t *testing.T) { // raft:D12
 		}
 
 		for _, n := range nodes[1:] {
+			require.Equal(t, l.m.term, n.m.term, "no follower was asked to take over")
 			n.fsync = Millisecond
 			n.flush()
 		}
@@ -86,7 +87,10 @@ func TestSlowDisksElectALeader(t *testing.T) { // raft:D12
 		nodes := w.around()
 		nodes[0].crash(0)
 		nodes[1].fsync, nodes[2].fsync = slowSync, slowSync
-		w.writeAndRead(w.settled(), 3000*Millisecond)
+		at := w.now
+		l := w.settled()
+		assert.Less(t, w.now-at, 4*slowSync, "two votes and one entry, with seed %d", seed)
+		w.writeAndRead(l, 3000*Millisecond)
 	}
 }
 

@@ -14,9 +14,9 @@ import (
 // maxLag is the longest that a ready node may be missing a committed entry, or waiting for its disk.
 const maxLag = 5 * time.Second
 
-// bypassLag is how long a replica may be missing a committed entry before its clients' commands go to the leader. It is
-// short enough that a read which has been waiting for the entry is forwarded before it times out.
-const bypassLag = 3 * time.Second
+// bypassLag is how long a replica whose disk refuses writes may be missing a committed entry before its clients'
+// commands go to the leader. A read may have to wait for two goals in a row, and must be forwarded before it times out.
+const bypassLag = 1500 * time.Millisecond
 
 // startLag replaces maxLag for a replica that is not current yet, such as one that has just started.
 const startLag = time.Second
@@ -31,7 +31,7 @@ type catchUp struct {
 	replica raft.ReplicaID
 	current bool
 	behind  bool // known not to be current; a newly started replica is neither current nor behind
-	late    bool // it has been missing a committed entry for bypassLag
+	late    bool // its disk has delayed a goal for bypassLag, and it has not reached one sooner since
 	reading bool // a read requested by Watch is in flight
 
 	goal   raft.Index // the leader's commit index at goalAt
@@ -49,14 +49,16 @@ func (c *catchUp) note(r *replica.Report, now time.Duration) {
 		*c = catchUp{replica: v.Self, reading: c.reading, movedAt: now}
 	}
 	follows := v.Leader != 0 && v.Leader != v.Self
+	overdue := follows && now-c.goalAt >= bypassLag
+	c.late = c.late || overdue && v.Refuses
 	if v.Applied >= c.goal || !follows {
+		c.late = c.late && overdue
 		c.goal, c.goalAt = p.Goal, now
 	}
 	loads := v.Installing && !p.Shed
 	if v.Applied != c.applied || p.Received > c.received || v.Applied >= p.Goal || loads || !follows {
 		c.applied, c.received, c.movedAt = v.Applied, p.Received, now
 	}
-	c.late = now-c.goalAt >= bypassLag
 	allowed := startLag
 	if c.current {
 		allowed = maxLag
