@@ -51,6 +51,7 @@ func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 		{"e:* ftp://e/$1", "the URL scheme must be http, https, postgres, mysql, redis or rediss"},
 		{"f:* http://f/$1 ttl 5", "ttl must be a duration with a unit, such as 500ms or 30s"},
 		{"g:* http://g/$1 tll 5s", "the word after the URL is not an option; did you mean ttl?"},
+		{"g:* http://g/$1 tlt 5s", "the word after the URL is not an option; did you mean ttl?"},
 		{"h:* http://h/$1 write later connections 0", "write must be no, through or behind; connections must be from 1 to 1000"},
 		{"i:* postgres://i/db", "expected either table NAME or get QUERY, but not both"},
 		{"i2:* postgres://i/db get $1 write through", "write, set and del must be used together"},

@@ -15,7 +15,9 @@ func nearestOption(name string) (nearest string) {
 	}
 	minDistance := maxTypos + 1
 	for _, option := range slices.Sorted(maps.Keys(originOptions)) {
-		if d := distance(name, option); d < minDistance {
+		// People rarely mistype the first letter, so it breaks a tie.
+		d := distance(name, option)
+		if d < minDistance || d == minDistance && nearest != "" && strings.HasPrefix(name, option[:1]) {
 			nearest, minDistance = option, d
 		}
 	}
