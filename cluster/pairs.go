@@ -41,7 +41,7 @@ func NotePairs(cfg *config.Config, disk vfs.Disk) {
 			"To keep serving when a node is down, run at least three nodes (add a third node if there are two), " +
 			"and send CLUSTER FACTOR 3")
 	case len(t.Members) == 2:
-		cfg.NoteChange("this cluster has two nodes. Once both are upgraded, both vote on changes to members, users " +
-			"and shared settings, so these fail while either node is down. To avoid that, add a third node")
+		cfg.NoteChange("this cluster has two nodes. Once both are upgraded, both vote, so commands that need a " +
+			"quorum of the two fail while either node is down. To avoid that, add a third node")
 	}
 }

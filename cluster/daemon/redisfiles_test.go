@@ -5,8 +5,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+
+	"duva/cluster/netio/porttest"
 )
 
 // contents returns all files of the directory by name.
@@ -110,6 +114,18 @@ func TestRestoreFromWithoutABackupStopsOnlyAnEmptyServer(t *testing.T) {
 	assert.Contains(t, d.check("--restore-from", location), "changed in 2.0.0: this server has its own data")
 	value, _ := d.serve("GET k", "--restore-from", location)
 	assert.Equal(t, "$1\r\nv\r\n", value)
+}
+
+func TestCheckOnlyWarnsOfAMissingBackupIfTheNodeCanJoinACluster(t *testing.T) {
+	running, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer running.Close()
+	d, port := newDirectory(t), strconv.Itoa(porttest.Free(t, 1)[0])
+	flags := []string{"--port", port, "--replicated", "--restore-from", t.TempDir(), "--join", running.Addr().String() + "@1"}
+	assert.Regexp(t, "(?s)warning: restore-from: .*has no backup.*the settings are valid", d.check(flags...))
+	require.NoError(t, running.Close())
+	status, out := runOnce(t, append(flags, "--dir", d.path, "--check")...)
+	assert.Equal(t, exitUsage, status, out)
 }
 
 func searchDump(t *testing.T, name string) string {

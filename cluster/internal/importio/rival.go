@@ -43,7 +43,8 @@ func checkRivals(cfg *config.Config, logged bool) error {
 		where = " on every node of the cluster"
 	}
 	return fmt.Errorf("%[1]s has this server's keys, but Redis has written %[2]s, so they may be out of date. No file "+
-		"has changed. To start with Redis's keys, move %[3]s away%[4]s. To keep this server's keys, move %[2]s away",
+		"has changed. Stop any server that runs there first. To start with Redis's keys, move %[3]s "+
+		"away%[4]s. To keep this server's keys, move %[2]s away",
 		cfg.Dir, strings.Join(theirs, " and "), strings.Join(ours, ", and also "), where)
 }
 

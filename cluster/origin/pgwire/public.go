@@ -3,6 +3,8 @@ package pgwire
 import (
 	"regexp"
 	"strings"
+
+	"duva/cluster/origin"
 )
 
 // A URL's schema=public does not set search_path, because connection poolers reject that. So Prepare makes sure that
@@ -42,6 +44,6 @@ func hiddenRefusal(err error) error {
 	if match == nil {
 		return nil
 	}
-	return refuse("the URL asks for the schema public, but the role's search_path does not find the table %s there; "+
-		"write public.%[1]s in the origin, or change the search_path", match[1])
+	return refuse(origin.HiddenTable+" %s there; write public.%[1]s in the origin, or the name of the schema that "+
+		"you mean", match[1])
 }

@@ -3,8 +3,12 @@
 package interop
 
 import (
+	"os/exec"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/netio/porttest"
 	"duva/cluster/origin/pgwire/pgtest"
 )
 
@@ -16,6 +20,10 @@ func TestAURLForThePublicSchemaReachesNoOtherTable(t *testing.T) {
 		CREATE SCHEMA postgres; CREATE TABLE postgres.users (LIKE public.users INCLUDING ALL);
 		INSERT INTO postgres.users VALUES (1, 'theirs')`)
 	url := s.URL("schema=public")
+	report, err := exec.Command(porttest.Program(t), "--check", "--dir", t.TempDir(),
+		"--origin", "table:*", url, "table", "users", "timeout", "1m").CombinedOutput()
+	assert.Error(t, err)
+	assert.Regexp(t, `(?s)check failed.*write public\.users`, string(report))
 	runRowSteps(t, s, startProcess(t,
 		"--origin", "table:*", url, "table", "users", "write", "through", "timeout", "1m",
 		"--origin", "query:*", url, "get", `SELECT name FROM "users" WHERE id = $1`, "timeout", "1m",

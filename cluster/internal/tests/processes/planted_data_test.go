@@ -45,7 +45,7 @@ var routes = []string{
 	"GET /debug/pprof/", "GET /debug/pprof/cmdline", "GET /debug/pprof/goroutine?debug=2",
 	"GET /debug/pprof/heap?debug=1", "GET /api/backup", "GET /api/bundle", "PUT /api/restore", "POST /api/login",
 	"POST /api/logout", "POST /api/lock", "POST /api/unlock", "POST /api/run", "POST /api/look", "POST /api/edit",
-	"POST /api/copy", "POST /api/delete",
+	"POST /api/copy", "POST /api/delete", "POST /api/shared",
 }
 
 // request returns the header and the body of a response. credentials is "" or "user:password@".
