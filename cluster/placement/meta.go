@@ -20,7 +20,6 @@ func MetaVoters(staying int, pairs bool) int { return Voters(min(staying, maxMet
 // answer cease first. The votes are spread over the zones. have are the present members of the group.
 // Its leader calls Meta before each NextStep, so the topology need not contain the result.
 func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Want) {
-	staying := 0
 	have = slices.DeleteFunc(slices.Clone(have), func(m raft.Member) bool { return !m.Voter })
 	rank := func(id raft.NodeID) int {
 		votes := slices.ContainsFunc(have, func(m raft.Member) bool { return m.Node == id })
@@ -41,9 +40,6 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 	}
 	for _, m := range in.Topology.Members {
 		want = append(want, topology.Want{Node: m.ID})
-		if !m.Draining {
-			staying++
-		}
 	}
 	slices.SortStableFunc(want, func(a, b topology.Want) int { return cmp.Compare(rank(a.Node), rank(b.Node)) })
 	fit := slices.IndexFunc(want, func(w topology.Want) bool { return rank(w.Node) >= 4 }) // the first one that votes only for lack of others
@@ -52,7 +48,7 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 	}
 	votes := map[string]int{} // by zone
 	crowd := func(w topology.Want) int { return votes[in.Topology.Member(w.Node).Zone] }
-	for i := range MetaVoters(staying, in.Pairs && (!in.Growing || len(have) > 1)) {
+	for i := range MetaVoters(in.stayingServers(), in.Pairs && (!in.Growing || len(have) > 1)) {
 		best := i
 		for j := i + 1; j < fit; j++ {
 			if crowd(want[j]) < crowd(want[best]) {
@@ -67,6 +63,19 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 		}
 	}
 	return want
+}
+
+// stayingServers counts the members that are not being drained, up to maxMetaVoters. In memory, the lives of a server
+// count once. Otherwise two quick restarts of one server in three would call for five voters, and once two of its ended
+// lives voted, the group would have lost its majority.
+func (in *Input) stayingServers() int {
+	addresses := make([]string, 0, maxMetaVoters)
+	for _, m := range in.Topology.Members {
+		if len(addresses) < maxMetaVoters && !m.Draining && !(in.InMemory && slices.Contains(addresses, m.Peer)) {
+			addresses = append(addresses, m.Peer)
+		}
+	}
+	return len(addresses)
 }
 
 // Name returns the name of a group in messages.

@@ -19,6 +19,8 @@ type Input struct {
 	Pairs   bool // both replicas in a group of two should vote; see Pairs
 	Growing bool // a third member may be about to join, so the second replica should not begin to vote yet
 
+	InMemory bool // each start of a server is a new member, so members with one address are lives of the same server
+
 	// Have returns the members of a group as its leader has reported them lately, or nil. It may be nil.
 	Have func(raft.Group) []raft.Member
 

@@ -43,7 +43,7 @@ type Facts struct {
 // Input returns the input for a plan, without shard sizes.
 func (f Facts) Input() *placement.Input {
 	even := f.Now-f.Changed >= CalmTime && !f.Splitting
-	in := &placement.Input{Topology: f.Topology, Even: even, Have: f.Members}
+	in := &placement.Input{Topology: f.Topology, Even: even, Have: f.Members, InMemory: f.InMemory}
 	in.Pairs, in.Growing = placement.Pairs(f.Topology, f.InMemory), f.growing()
 	for i := range f.Topology.Members {
 		id := f.Topology.Members[i].ID

@@ -1,0 +1,34 @@
+package clustertest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+)
+
+// Each life of an in-memory node is a member until the cluster removes it, so three servers briefly have five members.
+func TestScenarioAnInMemoryNodeThatRestartsInQuickSuccessionLosesNoKey(t *testing.T) {
+	simtest.Slow(t)
+	for _, life := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond, 900 * time.Millisecond} {
+		for _, restarts := range []int{2, 5} {
+			runUnstarted(t, inMemory, func(t *testing.T, w *World) {
+				for _, s := range w.servers {
+					s.start()
+				}
+				w.until(restWithin, w.unrest)
+				require.Equal(t, "+OK", w.talk(w.servers[0]).say("SET key value"))
+				s := w.servers[w.Rand.IntN(len(w.servers))]
+				for range restarts {
+					s.crash(false)
+					s.start()
+					w.pass(life)
+				}
+				w.until(healWithin, w.unrest)
+				require.Equal(t, ":1", w.talk(w.servers[0]).say("EXISTS key"), "%d lives of %v", restarts, life)
+			})
+		}
+	}
+}
