@@ -57,6 +57,9 @@ type pacedDisk struct {
 
 // Open implements vfs.Disk.
 func (d pacedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	if d.s.beforeOpen != nil {
+		d.s.beforeOpen(name)
+	}
 	f, err := d.Sim.Open(name, mode)
 	return d.paced(name, f, err)
 }

@@ -36,6 +36,8 @@ type server struct {
 	flags  []string // further settings of its next start
 	etc    *vfs.Sim // holds its aclfile; may be nil
 
+	beforeOpen func(name string) // called before its process opens a file; may be nil
+
 	// The addresses for clients and for other nodes; see locate.
 	client string
 	peer   netip.AddrPort
