@@ -29,6 +29,9 @@ const (
 	adoptTimeout = time.Second            // how long ACL LOAD and ACL SAVE wait for the record
 )
 
+const keptUsersRemedy = "Apply the configuration with ACL LOAD, ACL SETUSER or ACL DELUSER, or edit it to match " +
+	"ACL LIST"
+
 // userEdits is the state of this node's configured users.
 type userEdits struct {
 	config  useredits.Config  // from startup, or from the last ACL LOAD or ACL SAVE in the record
@@ -302,12 +305,23 @@ func (a *memberActor) endPreview(step *editStep) {
 	}))
 }
 
-// warnOfUsers logs the parts of the configuration that have not taken effect at startup.
+// warnOfUsers logs the parts of the configuration that have not taken effect at startup. It names all users that
+// differ, because an edit that is older than the record looks the same as a change made by a command.
 func (a *memberActor) warnOfUsers(o *useredits.Outcome, shared bool) {
 	const remedy = "apply it with ACL LOAD, ACL SETUSER or ACL DELUSER"
-	if len(o.Unknown) > 0 {
-		a.log.Warn("the cluster keeps its own version of some users, because it has no earlier configuration to "+
-			"compare this node's with. If the configuration is the right one, "+remedy, "users", quoted(o.Unknown))
+	if !a.m.OwnsUsers() {
+		return
+	}
+	f, _ := a.editFacts()
+	waits := func(name string) bool { return slices.Contains(o.Waiting, name) }
+	if names := slices.DeleteFunc(f.Differing(a.userEdits.config), waits); len(names) > 0 {
+		a.log.Warn("the cluster keeps its own version of some users that differ from this node's configuration, "+
+			"because of an ACL command or an edit that the cluster could not track. "+keptUsersRemedy,
+			"users", quoted(names))
+	}
+	if names := slices.DeleteFunc(f.Unlisted(a.userEdits.config), waits); len(names) > 0 {
+		a.log.Info("the cluster has users that this node's configuration lacks. If you have deleted their lines, "+
+			"send ACL DELUSER", "users", quoted(names))
 	}
 	if len(o.Waiting) > 0 {
 		when := "restart every node with it"

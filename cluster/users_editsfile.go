@@ -85,47 +85,76 @@ func (w userEditsWriter) Receive(c userEditsContent) {
 	}})
 }
 
-// NoteUserChanges makes --check report the users whose configuration the first startup after an upgrade from 1.1.0
-// will not apply, although it applies all later edits. users are those in the configuration, and may be nil. It is safe
-// to call while the server is running.
-func NoteUserChanges(cfg *config.Config, users *acl.Users, disk vfs.Disk) {
-	if users == nil {
+// NoteUserChanges makes --check report the users whose configuration a restart will not apply, or may not. users are
+// those in the configuration, and may be nil. list returns the running server's reply to ACL LIST, or "". It is safe to
+// call while the server is running.
+func NoteUserChanges(cfg *config.Config, users *acl.Users, disk vfs.Disk, list func() string) {
+	switch {
+	case users == nil:
+	case cfg.InMemory():
+		noteRunningUsers(cfg, configuredUsers(cfg, users), list)
+	default:
+		noteStoredUsers(cfg, configuredUsers(cfg, users), disk)
+	}
+}
+
+// noteRunningUsers compares an in-memory node's configuration with the running server. It cannot read the record, so
+// it also names the users that a restart will change.
+func noteRunningUsers(cfg *config.Config, c useredits.Config, list func() string) {
+	if c.Source == useredits.NoSource {
 		return
 	}
-	c := configuredUsers(cfg, users)
-	if cfg.InMemory() {
-		if c.Source != useredits.NoSource {
-			cfg.NoteChange("a restart applies the edits of aclfile or the user lines to the whole cluster, once it is "+
-				"at feature level %d. Until then, use ACL LOAD or ACL SETUSER, and clear the finding users-ignored "+
-				"before you upgrade", level.ConfiguredUsers)
-		}
+	cfg.NoteChange("with storage memory, a restart applies an edit of aclfile or the user lines to the whole cluster, "+
+		"unless a node has already started with that edit below feature level %d. Until you raise the level, use ACL "+
+		"LOAD or ACL SETUSER", level.ConfiguredUsers)
+	reply := list()
+	present, err := c.Users.Fresh().Load("", reply)
+	if reply == "" || err != nil {
+		cfg.Notes = append(cfg.Notes, "the configured users were not compared with the cluster's, because the server "+
+			"did not answer ACL LIST. Its log names those that differ at each startup")
 		return
 	}
+	f := useredits.Facts{Users: present, OwnsDefault: true}
+	if names := slices.Concat(f.Differing(c), f.Unlisted(c)); len(names) > 0 {
+		cfg.Notes = append(cfg.Notes, "these users differ between the configuration and the running server, and a "+
+			"restart may keep the cluster's version: "+quoted(names)+". "+keptUsersRemedy)
+	}
+}
+
+// noteStoredUsers compares a configuration with the users that a node with a disk would have after a restart.
+func noteStoredUsers(cfg *config.Config, c useredits.Config, disk vfs.Disk) {
 	id, err := persist.Owner(disk)
 	if err != nil || id.Shards == 0 {
 		return
 	}
 	stored, err := readTexts(disk, id.Repl, shareddefs.Users)
-	if err != nil || stored.Version == 0 || stored.Record != "" || readUserEdits(disk, id.Repl) != "" {
+	if err != nil || stored.Version == 0 {
 		return
 	}
-	bare, err := acl.RequirePassword(users.Fresh(), cfg.RequirePass)
+	bare, err := acl.RequirePassword(c.Users.Fresh(), cfg.RequirePass)
 	if err != nil {
 		return
 	}
-	present := withChanges(bare, stored.Since(new(topology.Texts)))
-	names := useredits.Facts{Users: present, OwnsDefault: stored.Has(acl.Default)}.Differing(c)
+	f := useredits.Facts{Cluster: id.Repl, Self: idText(id.Node), OwnsDefault: stored.Has(acl.Default),
+		Users: withChanges(bare, stored.Since(new(topology.Texts)))}
+	record := f.Merge(useredits.Record(stored.Record), readUserEdits(disk, id.Repl))
+	f.Users = withChanges(f.Users, f.Start(record, c).Changes)
+	names := f.Differing(c)
 	had, _ := vfs.ReadFile(disk, datadir.HadUsers, maxUserEditsBytes)
 	for name := range strings.SplitSeq(string(had), "\n") {
-		if users.Get(name) == nil && stored.Has(name) {
+		if c.Users.Get(name) == nil && f.Users.Get(name) != nil {
 			names = append(names, name)
 		}
 	}
+	if len(names) == 0 {
+		return
+	}
 	slices.Sort(names)
-	if len(names) > 0 {
-		cfg.NoteChange("a restart applies the edits of aclfile, the user lines and requirepass to the whole cluster, "+
-			"but only those made after the upgrade. These users already differ from the configuration, and keep the "+
-			"cluster's version: %s. Apply the configuration with ACL LOAD, ACL SETUSER or ACL DELUSER, or edit it "+
-			"to match ACL LIST", quoted(names))
+	kept := "differ from the configuration, and keep the cluster's version: " + quoted(names) + ". " + keptUsersRemedy
+	if record == "" {
+		cfg.NoteChange("a restart applies the edits of aclfile and the user lines to the whole cluster, but only "+
+			"those made after the upgrade. These users already %s", kept)
+	} else {
+		cfg.Notes = append(cfg.Notes, "after a restart, these users still "+kept)
 	}
 }

@@ -80,7 +80,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	users, warnings, err := inspect(cfg, disk)
 	keyWarnings, keysErr := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
 	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, keyWarnings)
-	cluster.NoteUserChanges(cfg, users, disk)
+	cluster.NoteUserChanges(cfg, users, disk, func() string { return netio.AskRunning(cfg, "ACL", "LIST") })
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
 		cfg.Cluster = true // the write-ahead log is a member's, so the server would open the cluster port
 	}

@@ -25,7 +25,6 @@ type Outcome struct {
 	Changes []topology.TextChange // sorted by name
 
 	Waiting      []string // the users whose configuration is held back by rule 3 or 5
-	Unknown      []string // the users that differ from their configuration, and stay as they are by rule 7
 	KeepsDefault bool     // rule 6 has applied
 }
 
@@ -59,7 +58,7 @@ func (f Facts) Start(stored Record, c Config) Outcome {
 	p := f.newPlan(stored, c)
 	r := p.r
 	if r.Applied == "" {
-		return Outcome{Record: f.Adopt(stored, c), Unknown: f.Differing(c)}
+		return Outcome{Record: f.Adopt(stored, c)}
 	}
 	last, known := r.Nodes[f.Self]
 	before := r.Editions[last.Edition]
@@ -296,6 +295,16 @@ func (f Facts) Differing(c Config) (names []string) {
 	e := f.edition(c)
 	for _, u := range c.Users.All() {
 		if key := f.digest(u.Name()); e.Users[key] != "" && f.differs(e, key, u.Name()) {
+			names = append(names, u.Name())
+		}
+	}
+	return names
+}
+
+// Unlisted returns the names of the cluster's users that are missing from a configuration's aclfile or user lines.
+func (f Facts) Unlisted(c Config) (names []string) {
+	for _, u := range f.Users.All() {
+		if c.Source != NoSource && c.Users.Get(u.Name()) == nil {
 			names = append(names, u.Name())
 		}
 	}

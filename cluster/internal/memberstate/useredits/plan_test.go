@@ -160,8 +160,10 @@ func TestRemovingTheLastUserLineNeedsAllNodes(t *testing.T) {
 
 func TestTheFirstRecordChangesNothing(t *testing.T) {
 	c := &cluster{t: t, facts: useredits.Facts{Members: []string{"a"}, Users: file(t, "app on >set, same on").Users}}
-	assert.Equal(t, []string{"app", "new"}, c.start("a", "app on >a, new on, same on").Unknown)
-	c.start("a", "app on >a, new on, same on")
+	for range 2 {
+		c.start("a", "app on >a, new on, same on")
+		assert.Equal(t, []string{"app", "new"}, c.facts.Differing(file(t, "app on >a, new on, same on")))
+	}
 	c.has("app on >set, same on")
 }
 
