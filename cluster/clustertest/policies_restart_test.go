@@ -9,8 +9,8 @@ import (
 	"duva/cluster/internal/storage/datadir"
 )
 
-// A node applies the stored policy at startup, before its member actor exists. The simulator runs a startup as one step,
-// so the test lets the other actors run at the next file that the startup opens.
+// A node applies the stored policy at startup, before its member actor exists. The simulator runs a startup as one
+// step, so the test lets the other actors run at the next file that the startup opens.
 func TestScenarioANodeRestartsAfterConfigSetHasChangedThePolicy(t *testing.T) {
 	runUnstarted(t, threeAsOne, func(t *testing.T, w *World) {
 		for _, s := range w.servers {
