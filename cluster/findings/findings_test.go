@@ -43,7 +43,7 @@ var causes = []struct {
 		f.Cluster = &Cluster{Incomplete: "0", Shards: 1, Members: 2}
 	}},
 	{"settings-differ", "backup-to is empty here but b on n2; 2 nodes differ", func(_ int, f *Facts, _ *Sample) {
-		f.Cluster = &Cluster{Differences: []Difference{{"backup-to", "", "b", []string{"n2", "n3"}}}}
+		f.Cluster = &Cluster{Differences: []Difference{{Setting: "backup-to", Other: "b", Nodes: []string{"n2", "n3"}}}}
 	}},
 	{"separate-clusters", "locks: n2, n3.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Rivals: Rivals{Separate: []string{"n2", "n3"}}}
