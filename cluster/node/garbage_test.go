@@ -128,7 +128,8 @@ func TestHugeOffsetDoesNotHideOtherDemandOfItsBatch(t *testing.T) {
 	defer c.Close()
 	require.Equal(t, "+OK\r\n", converse(c, "SET k v\r\n"))
 	refused := "-OOM command not allowed when used memory > 'maxmemory'.\r\n"
-	assert.Equal(t, refused+refused, converse(c, "SETRANGE a 9223372036854775807 v\r\nSETRANGE b 5242880 v\r\n"))
+	invalid := "-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n"
+	assert.Equal(t, invalid+refused, converse(c, "SETRANGE a 9223372036854775807 v\r\nSETRANGE b 5242880 v\r\n"))
 	assert.Equal(t, ":1\r\n", converse(c, "EXISTS k\r\n"), "no key is evicted for a value that cannot fit")
 }
 
