@@ -151,11 +151,10 @@ func TestIndexesThatCannotBeKeptNeedSkipUnknownTypes(t *testing.T) {
 	for _, name := range []string{"dump.rdb", "appendonly.aof"} {
 		d := newDirectory(t)
 		d.write(name, file)
-		require.Contains(t, d.check(), "the check failed")
-		var out bytes.Buffer
-		assert.NotZero(t, run([]string{"--port", "0", "--dir", d.path}, nil, &out, &out))
-		assert.Contains(t, out.String(), "cannot keep the synonyms of the search index")
-		assert.Equal(t, file, d.read(name))
+		const refusal = "cannot keep the synonyms of the search index"
+		d.refuses(refusal)
+		d.refuses(refusal, "--appendonly", "yes")
+		d.refuses(refusal, "--replicated", "--cluster-port", strconv.Itoa(porttest.Free(t, 1)[0]))
 		indexes, log := d.serve("FT._LIST", "--skip-unknown-types", "yes")
 		assert.Regexp(t, `^\*2\r\n(?s:.*)books(?s:.*)orders`, indexes)
 		for _, lost := range []string{"synonyms", "GEOSHAPE", "FILTER", "scdtype00"} {
