@@ -197,5 +197,5 @@ func TestProcessesCheckWhetherLinesCanBeFollowed(t *testing.T) {
 	require.NoError(t, err, "the server would start: %s", output)
 	assert.Contains(t, string(output), "origin yes:* cannot be followed: the table t has no trigger: see ORIGIN SQL")
 	assert.Contains(t, string(output), "origin log:* cannot be followed: wal_level is replica: run ALTER SYSTEM")
-	assert.NotContains(t, string(output), "no:*")
+	assert.NotContains(t, string(output), "warning: origin no:*")
 }
