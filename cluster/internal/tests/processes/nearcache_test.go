@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/resp/proctest"
 )
 
 // Each restart moves slots, and with them any shard channels on which Redisson would announce changes to its maps.
@@ -43,17 +45,38 @@ func TestLibrariesWithScriptsKeepLocalCachesFreshAfterRestarts(t *testing.T) {
 		lines.Scan()
 		require.Equal(t, "fresh", lines.Text())
 	}
+	// As with Redis, a client misses the messages that are published while it reconnects.
+	change := func(running []string) {
+		proctest.Await(t, func() error { return bothSubscribed(running) })
+		_, err := fmt.Fprintln(input)
+		require.NoError(t, err)
+		awaitFresh()
+	}
 	awaitFresh()
 	for i := range s.addresses {
 		s.end(i, syscall.SIGTERM)
-		_, err := fmt.Fprintln(input) // Redisson notices the new masters while the node is down
-		require.NoError(t, err)
-		awaitFresh()
+		change(slices.Delete(slices.Clone(s.addresses), i, i+1))
 		s.start(i)
 		s.awaitReady(i)
 		s.awaitShares(len(s.addresses))
 	}
-	_, err = fmt.Fprintln(input)
-	require.NoError(t, err)
-	awaitFresh()
+	change(s.addresses)
+}
+
+// bothSubscribed returns an error unless both clients of NearCache.java subscribe to the plain channel of every map.
+func bothSubscribed(addresses []string) error {
+	for i := range 24 {
+		channel, subscribers := fmt.Sprintf("{prices%d}:topic", i), int64(0)
+		for _, address := range addresses {
+			reply, err := proctest.Ask(address, "PUBSUB", "NUMSUB", channel)
+			if err != nil {
+				return err
+			}
+			subscribers += reply.List[1].Int
+		}
+		if subscribers < 2 {
+			return fmt.Errorf("%s has %d subscribers", channel, subscribers)
+		}
+	}
+	return nil
 }

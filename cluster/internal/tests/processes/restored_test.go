@@ -101,7 +101,7 @@ func TestProcessesMoveANodeAndKeepItsOldMachineOut(t *testing.T) {
 	s, machine := startInMode(t, "replicated"), newServers(t, 1)
 	s.end(2, syscall.SIGTERM)
 	require.NoError(t, os.CopyFS(machine.home(0), os.DirFS(s.home(2))))
-	machine.start(0)
+	machine.start(0, "--join", s.addresses[0])
 	for i := range 2 {
 		s.awaitInReply(i, machine.addresses[0], "CLUSTER", "MEMBERS")
 	}
