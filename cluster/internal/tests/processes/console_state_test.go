@@ -137,7 +137,7 @@ func TestBrowserTellsTheTruthAboutACluster(t *testing.T) {
 		b.picture("limits")
 	})
 
-	b.check("an edit without a quorum has an unknown outcome", page+"/#keys", 1280, func(t *testing.T) {
+	b.check("an edit without a quorum says whether it may have run", page+"/#keys", 1280, func(t *testing.T) {
 		simtest.Long(t)
 		b.allowChanges()
 		b.openKey("whole")
@@ -145,10 +145,15 @@ func TestBrowserTellsTheTruthAboutACluster(t *testing.T) {
 		r.kill(leader)
 		r.kill(followers[1])
 		b.save("Value", "2")
-		b.await(textIs("objection", "may or may not take effect"))
-		assert.Regexp(t, "quorum|no shard has a leader", b.eval("document.getElementById('objection').textContent"))
+		// The outcome is known only if the node gives up on the command before the request times out.
+		b.await(textIs("objection", "may or may not take effect") + " || " + textIs("objection", "The change was refused"))
+		objection := fmt.Sprint(b.eval("document.getElementById('objection').textContent"))
+		assert.Regexp(t, "quorum|no shard has a leader", objection)
 		b.picture("no-quorum")
 		r.startNode(leader)
+		if strings.Contains(objection, "The change was refused") {
+			r.awaitInReply(leader, "1", "GET", "whole")
+		}
 	})
 
 	b.check("stale figures are dimmed", page+"/#overview", 1280, func(t *testing.T) {
