@@ -33,9 +33,9 @@ var (
 	regionPattern = regexp.MustCompile(`^[\w.-]+$`)
 	kmsKeyPattern = regexp.MustCompile(`^[[:graph:]]*$`) // it is sent in an HTTP header
 
-	errLocation = errors.New("want a directory or s3://bucket/prefix; the address of the service belongs into " +
-		"s3-endpoint, and the key into s3-credentials-file")
-	errEndpoint = errors.New("a bucket needs s3-endpoint, a URL without a user or a path, such as " +
+	errLocation = errors.New("expected a directory or s3://bucket/prefix; put the service's URL in " +
+		"s3-endpoint, and the access key in s3-credentials-file")
+	errEndpoint = errors.New("an S3 bucket requires s3-endpoint; set it to a URL with no user or path, such as " +
 		"https://s3.eu-west-1.amazonaws.com")
 )
 
@@ -76,10 +76,11 @@ func (c *Config) backupFaults() (all []Fault) {
 		}
 	}
 	if strings.HasSuffix(c.Backup.To, ".rdb") {
-		add("backup-to", c.Backup.To, "want a directory or a prefix, because each backup gets a name of its own")
+		add("backup-to", c.Backup.To,
+			"expected a directory or an S3 prefix, not a file, because Duva names each backup itself")
 	}
 	if !regionPattern.MatchString(c.S3.Region) {
-		add("s3-region", c.S3.Region, "want a name such as eu-west-1")
+		add("s3-region", c.S3.Region, "expected a region such as eu-west-1")
 	}
 	usesKMS := c.S3.SSE == "aws:kms" || c.S3.SSE == "aws:kms:dsse"
 	if c.S3.SSE != "" && c.S3.SSE != "AES256" && !usesKMS {

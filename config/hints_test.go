@@ -50,27 +50,26 @@ func TestCommonMistakesGetAHint(t *testing.T) {
 	}
 }
 
-// The replies of CONFIG SET keep their terse form, which begins with "want".
-func TestStartupRewordsTheProblemsOfConfigSet(t *testing.T) {
-	for _, line := range []string{
-		"--requirepass " + strings.Repeat("x", maxPassword+1),
-		"--cluster --port 60000 --tls-cluster",
-		"--http-port 6379 --http-tls --tls-port 6379",
-		"--http-port 1 --http-tls",
-		"--replicated --sentinel-port 6379 --sentinel-master-name=",
-		"--spread-keys a* --redirect moved",
-		"--replicated --shards 2",
-		"--sentinel-port 1",
-		"--spread-keys a",
-		"--spread-keys {a}*",
-		"--spread-keys \x01*",
-		"--spread-keys " + strings.Repeat("x", maxSpreadBytes+1),
-		"--cluster --storage memory --appendonly yes --save 1 1 --maxdisk 1gb",
-		"--backup-to ftp://a.rdb --s3-region ?",
+func TestAnUnusableSettingIsExplained(t *testing.T) {
+	for _, tt := range []struct{ line, want string }{
+		{"--requirepass " + strings.Repeat("x", maxPassword+1), "at most 512 bytes long"},
+		{"--cluster --port 60000 --tls-cluster", "the CA that signs the nodes' certificates"},
+		{"--http-port 1 --http-tls", "http-tls requires it"},
+		{"--replicated --sentinel-port 6379", "or remove sentinel-port"},
+		{"--sentinel-master-name=", "a single word"},
+		{"--spread-keys a* --redirect moved", "set redirect to forward"},
+		{"--replicated --shards 2", "remove one of the two"},
+		{"--sentinel-port 1", "add replicated"},
+		{"--spread-keys a", "prefixes that end in *"},
+		{"--spread-keys {a}*", "remove the braces"},
+		{"--spread-keys \x01*", "printable UTF-8 text"},
+		{"--spread-keys " + strings.Repeat("x", maxSpreadBytes+1), "at most 1024 bytes long"},
+		{"--cluster --storage memory --maxdisk 1gb", "remove maxdisk"},
+		{"--backup-to ftp://a", "expected a directory or s3://bucket/prefix"},
+		{"--backup-to a.rdb", "not a file"},
+		{"--s3-region ?", "expected a region"},
 	} {
-		all := faults(t, strings.Fields(line), nil, nil)
-		assert.Contains(t, join(all, "\n", func(f Fault) string { return f.Problem }), "want ", line)
-		assert.NotContains(t, all.Error(), "want ", line)
+		assert.ErrorContains(t, faults(t, strings.Fields(tt.line), nil, nil), tt.want)
 	}
 }
 

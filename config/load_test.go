@@ -218,15 +218,15 @@ func TestContradictions(t *testing.T) { // seed:S3, seed:S6, seed:S7, seed:S8
 		want   string
 	}{
 		{func(c *Config) { c.Heartbeat = time.Second }, "it must be at least 3s, three times the heartbeat interval hf. Note that " + ttlMeaning},
-		{func(c *Config) { c.Cluster, c.Port = true, 60000 }, "want 1 to 65535; the default is port + 10000: choose a lower port, or set cluster-port"},
+		{func(c *Config) { c.Cluster, c.Port = true, 60000 }, "cluster-port defaults to port + 10000, which exceeds 65535; choose a lower port, or set cluster-port"},
 		{func(c *Config) { c.Join = []string{"a:1", "b:60000", "b:60000@1"} }, "the cluster port cannot be 60000 + 10000: name it, as in b:60000@50000"},
-		{func(c *Config) { c.ClusterPort = c.Port }, "want another port than clients use"},
-		{func(c *Config) { c.HTTPPort = c.Port }, "want another port than clients use"},
-		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSKeyFile, c.TLSCACertFile = c.Port, "c", "k", "a" }, "want another port than port"},
-		{func(c *Config) { c.TLSPort, c.TLSKeyFile, c.TLSAuthClients = 1, "k", TLSAuthNo }, "want a file, since tls-port is set"},
-		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSAuthClients = 1, "c", TLSAuthNo }, "want a file, since tls-port is set"},
-		{func(c *Config) { c.HTTPPort, c.HTTPTLS, c.TLSKeyFile = 1, true, "k" }, "want a file, since http-tls is set"},
-		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSKeyFile = 1, "c", "k" }, "want a file, or no in tls-auth-clients"},
+		{func(c *Config) { c.ClusterPort = c.Port }, clientPortTaken},
+		{func(c *Config) { c.HTTPPort = c.Port }, clientPortTaken},
+		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSKeyFile, c.TLSCACertFile = c.Port, "c", "k", "a" }, "port and tls-port must differ; set port to 0 to accept only TLS connections"},
+		{func(c *Config) { c.TLSPort, c.TLSKeyFile, c.TLSAuthClients = 1, "k", TLSAuthNo }, "tls-port requires it; set it to the path of a PEM file"},
+		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSAuthClients = 1, "c", TLSAuthNo }, "tls-port requires it; set it to the path of a PEM file"},
+		{func(c *Config) { c.HTTPPort, c.HTTPTLS, c.TLSKeyFile = 1, true, "k" }, "http-tls requires it; set it to the path of a PEM file"},
+		{func(c *Config) { c.TLSPort, c.TLSCertFile, c.TLSKeyFile = 1, "c", "k" }, "it is needed to verify client certificates; set it to your CA's PEM file, or set tls-auth-clients to no"},
 	} {
 		c := defaults()
 		tt.change(c)

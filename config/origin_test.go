@@ -46,14 +46,14 @@ func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 	lines := []struct{ line, want string }{
 		{"a", "expected a key pattern and a URL"},
 		{"b:* nowhere", "expected a URL such as"},
-		{"c:* http://c/", "$1 is never used; in a shell, use single quotes"},
+		{"c:* http://c/", "$1 is missing from the URL or query"},
 		{"d:* http://d/$1/$2", "$2 has no matching * in the pattern"},
 		{"e:* ftp://e/$1", "the URL scheme must be http, https, postgres, mysql, redis or rediss"},
 		{"f:* http://f/$1 ttl 5", "ttl must be a duration with a unit, such as 500ms or 30s"},
 		{"g:* http://g/$1 tll 5s", "the word after the URL is not an option; did you mean ttl?"},
 		{"g:* http://g/$1 tlt 5s", "the word after the URL is not an option; did you mean ttl?"},
 		{"h:* http://h/$1 write later connections 0", "write must be no, through or behind; connections must be from 1 to 1000"},
-		{"i:* postgres://i/db", "expected either table NAME or get QUERY, but not both"},
+		{"i:* postgres://i/db", "a database URL must be followed by exactly one of table NAME and get QUERY, such as table users"},
 		{"i2:* postgres://i/db get $1 write through", "write, set and del must be used together"},
 		{"i3:* postgres://i/db table t set $1 del $1", "set and del require get"},
 		{"j:* http://j/$1 timeout", "timeout has no value"},
@@ -98,7 +98,7 @@ func TestOriginsThatContradictOthers(t *testing.T) {
 	assert.ErrorContains(t, load(t, behind...).CheckWithoutLog(), "write behind requires a write-ahead log: set appendonly yes, or run a cluster")
 	assert.NoError(t, load(t, append(behind, "--appendonly", "yes")...).CheckWithoutLog())
 	load(t, "--origin", "user:*:orders", "http://b/$1", "--origin", "user:*", "http://a/$1")
-	assert.Equal(t, "expected either table NAME or get QUERY, but not both", faults(t, []string{"f"}, nil, map[string]string{"f": "origin user:* postgres://db/shop"})[0].Problem, "without a query nothing can use $1")
+	assert.Equal(t, "a database URL must be followed by exactly one of table NAME and get QUERY, such as table users", faults(t, []string{"f"}, nil, map[string]string{"f": "origin user:* postgres://db/shop"})[0].Problem, "without a query nothing can use $1")
 }
 
 func TestALineWithoutAPatternDoesNotShowThePassword(t *testing.T) { // origin:O19

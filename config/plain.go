@@ -2,90 +2,40 @@ package config
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
 )
 
 const byteOrderMark = "\ufeff"
 
-// Byte order marks at the start of a UTF-16 file.
-var (
-	littleMark = []byte{0xff, 0xfe}
-	bigMark    = []byte{0xfe, 0xff}
-)
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-var (
-	lineEnds     = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	rareLineEnds = strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
-)
+var errUTF16 = errors.New("it begins with the byte order mark of UTF-16 or UTF-32: save it as UTF-8")
 
-// PlainText normalizes a hand-edited text file to UTF-8, without byte order marks, and with \n line endings. The file
-// may be UTF-16 if it starts with a byte order mark. Otherwise, invalid UTF-8 is left unchanged, because a password may
-// contain any bytes. Errors give the line and the cause, but never any of the contents.
+// isUTF16 reports whether data begins with the byte order mark of UTF-16.
+func isUTF16(data []byte) bool {
+	return bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff"))
+}
+
+// PlainText returns the text of a hand-edited UTF-8 file, without its byte order mark, and with \n line endings.
+// Invalid UTF-8 is left unchanged, because a password may contain any bytes. Errors never quote the contents.
 func PlainText(data []byte) (string, error) {
-	text := string(data)
-	if order := utf16Order(data); order != nil {
-		if len(data)%2 != 0 {
-			return "", errors.New("it begins in UTF-16 and ends in another encoding: save it as UTF-8")
-		}
-		units := make([]uint16, len(data)/2)
-		for i := range units {
-			units[i] = order.Uint16(data[2*i:])
-		}
-		text = string(utf16.Decode(units))
-		if line := lineWith(text, isAppendedASCII); line > 0 {
-			return "", fmt.Errorf(
-				"it begins in UTF-16 and continues in another encoding in line %d: save it as UTF-8", line)
-		}
+	text := lineEnds.Replace(strings.TrimPrefix(string(data), byteOrderMark))
+	switch before, _, hasZero := strings.Cut(text, "\x00"); {
+	case isUTF16(data):
+		return "", errUTF16
+	case hasZero:
+		return "", fmt.Errorf("line %d has zero bytes, so the file is probably UTF-16 or UTF-32: save it as UTF-8",
+			strings.Count(before, "\n")+1)
+	case !strings.Contains(text, "\n") && strings.ContainsAny(text, "\u0085\u2028\u2029"):
+		// Read as one line, the whole file could pass for a comment, including its passwords.
+		return "", errors.New("its lines end in Unicode separators: save it as UTF-8 with LF or CRLF line endings")
 	}
-	if text = lineEnds.Replace(text); !strings.Contains(text, "\n") {
-		text = rareLineEnds.Replace(text)
-	}
-	if line := lineWith(text, func(line string) bool { return strings.Contains(line, "\x00") }); line > 0 {
-		return "", fmt.Errorf(
-			"line %d has zero bytes, as UTF-32 has, or UTF-16 without a byte order mark: save it as UTF-8", line)
-	}
-	var plain strings.Builder
-	for line := range strings.Lines(text) { // concatenated files have several marks
-		plain.WriteString(strings.TrimLeft(line, byteOrderMark))
-	}
-	return plain.String(), nil
-}
-
-// utf16Order returns the byte order indicated by the byte order mark at the start of data, or nil.
-func utf16Order(data []byte) binary.ByteOrder {
-	switch {
-	case bytes.HasPrefix(data, littleMark):
-		return binary.LittleEndian
-	case bytes.HasPrefix(data, bigMark):
-		return binary.BigEndian
-	}
-	return nil
-}
-
-// isAppendedASCII reports whether a line that was decoded as UTF-16 is really ASCII that a shell appended to the file.
-// In that case each character consists of two ASCII bytes, and the last one contains the newline.
-func isAppendedASCII(line string) bool {
-	last, _ := utf8.DecodeLastRuneInString(line)
-	return (last>>8 == '\n' || last&0xff == '\n') &&
-		!strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
-}
-
-// lineWith returns the number of the first line that satisfies the predicate, or 0.
-func lineWith(text string, has func(line string) bool) int {
-	number := 0
-	for line := range strings.Lines(text) {
-		if number++; has(line) {
-			return number
-		}
-	}
-	return 0
+	return text, nil
 }
 
 // Invisible describes the first non-ASCII character in text that looks like a space or is invisible, or returns "" if
@@ -120,17 +70,24 @@ func passwordIn(data []byte) (string, error) {
 	return text, nil
 }
 
-// SecretIn extracts a cluster secret from the contents of its file. Text files that differ only in encoding (UTF-8 or
-// UTF-16), line endings, comments and whitespace around lines give the same secret. Any other data is only trimmed of
+// CheckSecret returns an error if the contents of a file cannot be used as a cluster secret. It refuses UTF-16, although
+// a secret may be any bytes, because nodes on 1.1.0 decode such a file and would arrive at a different secret.
+func CheckSecret(data []byte) error {
+	switch {
+	case isUTF16(bytes.TrimSpace(data)):
+		return errUTF16
+	case len(SecretIn(data)) == 0:
+		return errors.New("it is empty or contains only comments; write the same random secret to it on every node")
+	}
+	return nil
+}
+
+// SecretIn extracts a cluster secret from the contents of its file. UTF-8 files that differ only in byte order marks,
+// line endings, comments and whitespace around lines give the same secret. Any other data is only trimmed of
 // surrounding whitespace. The result is empty if the file contains no secret.
 func SecretIn(data []byte) []byte {
 	data = bytes.TrimSpace(data)
-	whole := data
-	// If TrimSpace removed half of a big-endian UTF-16 newline, drop the other half.
-	if bytes.HasPrefix(data, bigMark) && len(data)%2 != 0 && data[len(data)-1] == 0 {
-		whole = data[:len(data)-1]
-	}
-	text, err := PlainText(whole)
+	text, err := PlainText(data)
 	if err != nil || !utf8.ValidString(text) {
 		return data
 	}

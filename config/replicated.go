@@ -19,19 +19,20 @@ func (c *Config) FirstFactor(servers int) int {
 func (c *Config) replicatedFaults() (all []Fault) {
 	if c.Replicated && c.givenShards && c.Shards != 1 {
 		all = append(all, Fault{Setting: "shards", Value: fmt.Sprint(c.Shards),
-			Problem: "want no value beside replicated, because each node has all keys: remove one of the two settings"})
+			Problem: "shards cannot be combined with replicated, where every node has all keys; remove one of the two"})
 	}
 	if name := c.SentinelMasterName; name == "" || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' }) {
-		all = append(all, Fault{Setting: "sentinel-master-name", Value: name, Problem: "want one word"})
+		all = append(all, Fault{Setting: "sentinel-master-name", Value: name, Problem: "the name must be a single word"})
 	}
 	switch port := fmt.Sprint(c.SentinelPort); {
 	case c.SentinelPort == 0:
 	case !c.Replicated:
 		all = append(all, Fault{Setting: "sentinel-port", Value: port,
-			Problem: "want the setting replicated, too: only its nodes answer clients of Sentinel"})
+			Problem: "only replicated nodes serve Sentinel clients; add replicated, or remove sentinel-port"})
 	case slices.Contains([]int{c.Port, c.TLSPort, c.HTTPPort, c.PeerPort()}, c.SentinelPort):
 		all = append(all, Fault{Setting: "sentinel-port", Value: port,
-			Problem: "want a port of its own; the port for clients answers SENTINEL without this setting"})
+			Problem: "another setting already uses this port; choose a different one, or remove sentinel-port, " +
+				"because the client port also answers SENTINEL commands"})
 	}
 	return all
 }

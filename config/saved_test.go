@@ -1,26 +1,14 @@
 package config
 
 import (
-	"encoding/binary"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"unicode/utf16"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
-
-func TestASCIIBehindUTF16IsRefused(t *testing.T) {
-	var file []byte
-	for _, unit := range utf16.Encode([]rune("\ufeff# 设置\r\nport 7\r\n")) {
-		file = binary.LittleEndian.AppendUint16(file, unit)
-	}
-	for _, line := range []string{"requirepass s3cret\n", "requirepass s3cret1\n"} {
-		assert.ErrorContains(t, faults(t, []string{"f"}, nil, map[string]string{"f": string(file) + line}), "another encoding")
-	}
-}
 
 func TestALineThatMayMeanProtectionIsNeverSkipped(t *testing.T) {
 	for line, want := range map[string]string{

@@ -53,7 +53,7 @@ func (l *loader) addUpSpread(lists []string) {
 		}
 		sum := Config{SpreadKeys: list + "," + c.SpreadKeys}
 		if problem := sum.spreadProblem(); problem != "" {
-			l.warn("ignoring spread-keys %q: %s", list, forStartup.Replace(problem))
+			l.warn("ignoring spread-keys %q: %s", list, problem)
 			continue
 		}
 		if sum.SpreadList() != c.SpreadList() {
@@ -100,25 +100,25 @@ func (c *Config) spreadFaults() (all []Fault) {
 		return []Fault{{Setting: "spread-keys", Value: c.SpreadKeys, Problem: problem}}
 	}
 	if c.hasHome() && c.Redirect == RedirectMoved {
-		all = append(all, Fault{Setting: "redirect", Value: string(c.Redirect), Problem: "want forward beside " +
-			"spread-keys, because cluster clients compute other slots for the keys that the list does not name"})
+		all = append(all, Fault{Setting: "redirect", Value: string(c.Redirect), Problem: "with spread-keys, cluster " +
+			"clients would compute the wrong slot for unlisted keys; set redirect to forward"})
 	}
 	return all
 }
 
 func (c *Config) spreadProblem() string {
 	if len(c.SpreadKeys) > maxSpreadBytes {
-		return fmt.Sprintf("want at most %d bytes", maxSpreadBytes)
+		return fmt.Sprintf("the list must be at most %d bytes long", maxSpreadBytes)
 	}
 	for _, pattern := range c.spreadPatterns() {
 		prefix, starred := strings.CutSuffix(pattern, "*")
 		switch {
 		case !utf8.ValidString(prefix), strings.ContainsFunc(prefix, unicode.IsControl):
-			return "want printable text"
+			return "the list must be printable UTF-8 text"
 		case strings.ContainsAny(prefix, "{}"):
-			return "want no braces: a prefix applies to the hash tag of a key that has one, so cache* names {cache}:1"
+			return "remove the braces; if a key has a hash tag, the prefix is compared with that, so cache* matches {cache}:1"
 		case !starred, strings.ContainsAny(prefix, `*?[\`):
-			return "want prefixes that end in * and have no other wildcard, such as cache:*,page:*"
+			return "expected prefixes that end in * and have no other wildcard, such as cache:*,page:*"
 		}
 	}
 	return ""

@@ -26,7 +26,6 @@ func (c *Config) storageFaults() (all []Fault) {
 	if !c.InMemory() {
 		return nil
 	}
-	const noFiles = ", because nodes with storage memory keep no log or RDB file"
 	switch {
 	case !c.Member():
 		return []Fault{{Setting: "storage", Value: string(c.Storage),
@@ -36,14 +35,16 @@ func (c *Config) storageFaults() (all []Fault) {
 			"A node with storage memory remembers nothing, so it would create a second cluster after a restart"})
 	}
 	if c.AppendOnly {
-		all = append(all, Fault{Setting: "appendonly", Value: "yes", Problem: "want no" + noFiles})
+		all = append(all, Fault{Setting: "appendonly", Value: "yes",
+			Problem: "nodes with storage memory have no write-ahead log; remove appendonly, or use storage disk"})
 	}
 	if len(c.Save) > 0 && (c.givenSave || c.settled != nil) {
 		all = append(all, Fault{Setting: "save", Value: join(c.Save, " ", SavePoint.String),
-			Problem: `want ""` + noFiles})
+			Problem: "nodes with storage memory write no RDB file; remove save, or use storage disk"})
 	}
 	if c.MaxDisk != 0 {
-		all = append(all, Fault{Setting: "maxdisk", Value: fmt.Sprint(c.MaxDisk), Problem: "want 0" + noFiles})
+		all = append(all, Fault{Setting: "maxdisk", Value: fmt.Sprint(c.MaxDisk),
+			Problem: "nodes with storage memory do not use the disk; remove maxdisk, or use storage disk"})
 	}
 	for i := range c.Origins {
 		if o := &c.Origins[i]; o.Behind {

@@ -33,7 +33,7 @@ func TestANodeInMemoryCannotBeginToWriteFiles(t *testing.T) {
 	assert.Equal(t, 30*time.Second, c.ReplaceAfter)
 	for _, pair := range [][]string{{"save", "60 1"}, {"appendonly", "yes"}} {
 		_, err = c.Set(pair...)
-		assert.ErrorContains(t, err, "nodes with storage memory keep no log or RDB file", pair[0])
+		assert.ErrorContains(t, err, "remove "+pair[0]+", or use storage disk", pair[0])
 	}
 	_, err = c.Set("maxmemory", "1gb")
 	assert.NoError(t, err)

@@ -38,7 +38,7 @@ func TestPEMFilesMayEndInAZeroByte(t *testing.T) {
 		assert.NoError(t, err, "%q", end)
 	}
 	_, err := ReadPEM(write(strings.Join(strings.Split(certificate, ""), "\x00") + "\x00"))
-	assert.ErrorContains(t, err, "UTF-16 without a byte order mark")
+	assert.ErrorContains(t, err, "save it as UTF-8")
 }
 
 func TestADERFileGetsTheCommandThatConvertsIt(t *testing.T) {

@@ -36,8 +36,11 @@ func TestEachKindOfFileGivesTheSameResultHoweverItIsSaved(t *testing.T) {
 		{name: "password", clean: "s3crét\n", read: password, want: "s3crét",
 			differs: map[string]string{"comments": "several lines", "blanks around lines": "no-break space"}},
 		{name: "secret", clean: "#first\nsecond\n", read: secret, want: "#first\nsecond",
-			differs: map[string]string{"UTF-16 without a mark": "", "UTF-16 behind ASCII": "", "UTF-32": ""}}, // any bytes are a secret
-		{name: "certificate", clean: string(cert) + string(key), read: keys},
+			differs: map[string]string{ // any bytes are a secret
+				"UTF-16 without a mark": "", "UTF-16 behind ASCII": "", "Unicode line separators": "", "joined files with marks": "",
+			}},
+		{name: "certificate", clean: string(cert) + string(key), read: keys,
+			differs: map[string]string{"joined files with marks": ""}},
 	} {
 		for _, way := range ways {
 			t.Run(k.name+"/"+way.name, func(t *testing.T) {
@@ -62,7 +65,7 @@ func TestEachKindOfFileGivesTheSameResultHoweverItIsSaved(t *testing.T) {
 }
 
 func TestAnEmptyPasswordOrSecretIsRefused(t *testing.T) {
-	for _, empty := range []string{"", "\r\n", " \n", "\ufeff", "\xff\xfe\r\x00\n\x00"} {
+	for _, empty := range []string{"", "\r\n", " \n", "\ufeff"} {
 		_, err := password(write(t, []byte(empty)))
 		assert.ErrorContains(t, err, "is empty", "%q", empty)
 		_, err = secret(write(t, []byte(empty)))
@@ -73,7 +76,7 @@ func TestAnEmptyPasswordOrSecretIsRefused(t *testing.T) {
 }
 
 func TestRandomBytesAreASecret(t *testing.T) {
-	const random = "\x9c\n# \r\xa1\n\x80"
+	const random = "\x9c\n# \r\xa1\x00\n\x80"
 	got, err := secret(write(t, []byte(random)))
 	require.NoError(t, err)
 	assert.Equal(t, random, got)

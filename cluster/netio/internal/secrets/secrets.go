@@ -28,7 +28,7 @@ type Known struct {
 }
 
 // Read reads the files again and returns the updated values. It ignores a missing or empty file, and an invalid
-// password. It also ignores the secret file if there was no secret at startup.
+// password or secret. It also ignores the secret file if there was no secret at startup.
 func (k Known) Read(cfg *config.Config) Known {
 	password, err := cfg.ReadPassword(ReadRegular)
 	if err == nil {
@@ -36,7 +36,7 @@ func (k Known) Read(cfg *config.Config) Known {
 	}
 	text, err := ReadRegular(cfg.ClusterSecretFile)
 	switch secret := config.SecretIn(text); {
-	case err != nil || len(secret) == 0 || len(k.First) == 0:
+	case err != nil || config.CheckSecret(text) != nil || len(k.First) == 0:
 	case bytes.Equal(secret, k.First):
 		k.Later = nil
 	default:
