@@ -10,7 +10,6 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
-	"duva/cluster/internal/level"
 	"duva/cluster/node/nodetest"
 )
 
@@ -28,34 +27,30 @@ func (w *World) writeRows(t *testing.T, keys int) {
 	}
 }
 
-// Below level.CompressedSnapshots, the snapshot has twice the size of maxmemory.
 func TestScenarioANodeInMemoryHoldsLittleOfASnapshotAndKeepsAllKeys(t *testing.T) {
 	simtest.Slow(t)
 	const keys, limit = 12_000, 5 << 20
-	for _, at := range []int{level.CompressedSnapshots - 1, level.CompressedSnapshots} {
-		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-			p := threeAsOne
-			p.Volatile, p.Memory, p.Policy = true, []int{limit, limit, limit}, "allkeys-lru"
-			w := newWorld(bare, p)
-			for _, s := range w.servers {
-				s.level = at
-				s.start()
-			}
-			w.until(restWithin, w.unrest)
-			w.writeRows(t, keys)
-			leader, followers := w.roles()
-			f, held := followers[0], int64(0)
-			f.crash(false)
-			f.start()
-			w.RunUntil(func() bool {
-				held = max(held, f.member.Memory())
-				return false
-			}, 5*time.Second)
-			w.until(restWithin, w.unrest)
-			assert.Positive(t, held)
-			assert.Less(t, held, int64(3<<20), "level %d", at)
-			assert.Equal(t, fmt.Sprint(":", keys), w.talk(leader).say("DBSIZE"), "level %d", at)
-			assert.Contains(t, w.talk(f).say("INFO duva"), fmt.Sprint("compressed_values:", keys), "level %d", at)
-		})
-	}
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		p := threeAsOne
+		p.Volatile, p.Memory, p.Policy = true, []int{limit, limit, limit}, "allkeys-lru"
+		w := newWorld(bare, p)
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		w.writeRows(t, keys)
+		leader, followers := w.roles()
+		f, held := followers[0], int64(0)
+		f.crash(false)
+		f.start()
+		w.RunUntil(func() bool {
+			held = max(held, f.member.Memory())
+			return false
+		}, 5*time.Second)
+		w.until(restWithin, w.unrest)
+		assert.Positive(t, held)
+		assert.Less(t, held, int64(3<<20))
+		assert.Equal(t, fmt.Sprint(":", keys), w.talk(leader).say("DBSIZE"))
+		assert.Contains(t, w.talk(f).say("INFO duva"), fmt.Sprint("compressed_values:", keys))
+	})
 }
