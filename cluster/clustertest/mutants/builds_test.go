@@ -51,7 +51,15 @@ type trial struct {
 	failsAnyway   string // the output of tests that have failed without the mutant
 }
 
-var failedTest = regexp.MustCompile(`(?m)^--- FAIL: (\w+)`)
+var failedTest = regexp.MustCompile(`(?m)(?:^--- FAIL: |^\trunning tests:\n\t\t)(\w+)`)
+
+// culprit returns the first top-level test that has failed or timed out, or "" if the output doesn't name one.
+func culprit(out string) string {
+	if m := failedTest.FindStringSubmatch(out); m != nil {
+		return m[1]
+	}
+	return ""
+}
 
 // kills runs the tests of a directory with the mutant, and returns their output if they fail.
 func (r *trial) kills(t *testing.T, dir string, args ...string) (out string) {
@@ -59,8 +67,8 @@ func (r *trial) kills(t *testing.T, dir string, args ...string) (out string) {
 	if out == "" {
 		return ""
 	}
-	if m := failedTest.FindStringSubmatch(out); m != nil { // the rest of the suite may take minutes
-		args = slices.Concat(args, []string{"-test.run", "^" + m[1] + "$"})
+	if name := culprit(out); name != "" { // the rest of the suite may take minutes
+		args = slices.Concat(args, []string{"-test.run", "^" + name + "$"})
 	}
 	if key := dir + " " + strings.Join(args, " "); !r.without.passed[key] {
 		r.failsAnyway += r.without.run(t, "", dir, args)

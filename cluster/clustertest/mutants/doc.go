@@ -19,7 +19,9 @@
 //	go test ./cluster/clustertest/mutants -v -mutants vote-twice,vote-not-saved -mutants.bases 3
 //	go test ./cluster/clustertest/mutants -v -mutants changed -mutants.since main
 //
-// The last command runs the mutants of the files that have changed after a git revision, and unchanged runs the others.
+// The last command runs the mutants of the functions and other declarations that have changed after a git revision, and
+// unchanged runs the others. A function doesn't count as changed if it has only moved, or has new comments or line
+// breaks. With -mutants.list, these commands only print the names.
 //
 // One build holds all chosen mutants behind a switch. A mutant outside the body of a function, such as that of a
 // constant, needs a build of its own, which takes up to a minute.
@@ -28,6 +30,10 @@
 // Flags for it may follow. The test must pass without the mutant.
 //
 //	== name cluster/question.go cluster TestName -sim.seeds=100
+//
+// With -mutants.record, a run writes these words for each mutant that has none, or whose test no longer finds it:
+//
+//	go test ./cluster/clustertest/mutants -v -mutants unnamed -mutants.record -timeout 0
 //
 // Any other mutant runs with its suites in suites_test.go. The fast tests run first, then those with random seeds,
 // then the slow ones, until one fails. With -mutants.bases the tests with seeds run in any case, from several first

@@ -24,9 +24,11 @@ import (
 )
 
 var (
-	chosen   = flag.String("mutants", "", "mutants to run: all, named, promises, changed, unchanged, or names with commas")
-	since    = flag.String("mutants.since", "HEAD", "the git revision after which a file counts as changed")
+	chosen   = flag.String("mutants", "", "mutants to run: all, named, unnamed, promises, changed, unchanged, or names with commas")
+	since    = flag.String("mutants.since", "HEAD", "the git revision after which a function counts as changed")
 	bases    = flag.Int("mutants.bases", 0, "run the tests with seeds for every mutant, from this many first seeds, and count the seeds that they need")
+	records  = flag.Bool("mutants.record", false, "write the test that finds a mutant into its first line")
+	lists    = flag.Bool("mutants.list", false, "only print the names of the chosen mutants")
 	maxSeeds = flag.Int("mutants.seeds", 256, "number of seeds to try for a mutant")
 )
 
@@ -127,7 +129,7 @@ func TestEachMutantAppliesOnceAndCompiles(t *testing.T) {
 		}
 	}
 	assert.GreaterOrEqual(t, len(names), 60)
-	if *chosen == "" {
+	if *chosen == "" || *lists {
 		return
 	}
 	if build.Default.GOROOT == "" { // a binary that was built with -trimpath does not know GOROOT
@@ -266,16 +268,19 @@ func pick(t *testing.T) (some []mutant) {
 	switch *chosen {
 	case "all":
 		return all
-	case "named":
-		return slices.DeleteFunc(all, func(m mutant) bool { return m.test.name == "" })
+	case "named", "unnamed":
+		return slices.DeleteFunc(all, func(m mutant) bool { return (m.test.name == "") == (*chosen == "named") })
 	case "promises":
 		rows := promises(t)
 		return slices.DeleteFunc(all, func(m mutant) bool { return !slices.Contains(rows, promise{m.test.name, m.name}) })
 	case "changed", "unchanged":
-		files, err := changedFiles(root, *since)
+		c, err := changesSince(root, *since)
 		require.NoError(t, err)
-		wanted := *chosen == "changed"
-		return slices.DeleteFunc(all, func(m mutant) bool { return slices.Contains(files, m.file) != wanted })
+		return slices.DeleteFunc(all, func(m mutant) bool {
+			source, err := os.ReadFile(filepath.Join(root, m.file))
+			require.NoError(t, err)
+			return c.touch(m, string(source)) != (*chosen == "changed")
+		})
 	}
 	for _, name := range strings.Split(*chosen, ",") {
 		i := slices.IndexFunc(all, func(m mutant) bool { return m.name == name })
@@ -292,9 +297,18 @@ func TestMutantsDie(t *testing.T) {
 	table := []string{fmt.Sprintf("%-40s %-60s %s", "mutant", "found by", "seeds")}
 	killers, medians, survivors := map[string]int{}, []int{}, 0
 	picked := pick(t)
+	if *lists {
+		for _, m := range picked {
+			fmt.Println(m.name)
+		}
+		return
+	}
 	all := newBuilds(t, picked)
 	for _, m := range picked {
 		by, seeds := all.try(t, m)
+		if *records {
+			all.record(t, m, by)
+		}
 		line := fmt.Sprintf("%-40s %-60s %s", m.name, by.test, show(seeds))
 		t.Log(line)
 		table = append(table, line)
@@ -335,12 +349,17 @@ func show(seeds []int) string {
 }
 
 // killer is the test that found a mutant.
-type killer struct{ kind, test string }
+type killer struct {
+	kind, test string
+	alone      namedTest // how to run only that test
+}
 
 // run looks for a test that finds m, and counts the seeds that it takes.
 func (m *mutant) run(t *testing.T, r *trial) (by killer, seeds []int) {
 	if m.test.name != "" {
-		return m.test.run(t, r), nil
+		if by = m.test.run(t, r); by.kind != "" || !*records {
+			return by, nil
+		}
 	}
 	for _, s := range suites {
 		if !m.belongsTo(s) {
@@ -351,11 +370,13 @@ func (m *mutant) run(t *testing.T, r *trial) (by killer, seeds []int) {
 			seeds = s.worlds(t, r, max(1, *bases))
 		}
 		if i := slices.IndexFunc(seeds, func(n int) bool { return n != never }); by.kind == "" && i >= 0 {
-			by = killer{"tests with seeds", fmt.Sprintf("%s, %d seeds", strings.Trim(s.random, "^$"), seeds[i])}
+			// The seeds that find a fault change with the code, so the recorded test gets four times as many.
+			alone := namedTest{s.dir, strings.Trim(s.random, "^$"), s.args(firstSeed(i), max(16, 4*seeds[i]))}
+			by = killer{"tests with seeds", fmt.Sprintf("%s, %d seeds", alone.name, seeds[i]), alone}
 		}
 		if by.kind == "" && s.deep != "" {
 			if out := r.kills(t, s.dir, append(s.deeper, "-test.failfast", "-test.run", s.deep)...); out != "" {
-				by = killer{"slow tests", failed(out)}
+				by = killer{"slow tests", failed(out), namedTest{s.dir, culprit(out), s.deeper}}
 			}
 		}
 		if by.kind != "" {

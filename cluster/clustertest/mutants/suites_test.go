@@ -185,7 +185,7 @@ func (s *suite) byName(t *testing.T, r *trial) killer {
 		return killer{}
 	}
 	if out := r.kills(t, s.dir, append(args, s.fast...)...); out != "" {
-		return killer{"fast tests", failed(out)}
+		return killer{"fast tests", failed(out), namedTest{s.dir, culprit(out), s.fast}}
 	}
 	return killer{}
 }
@@ -247,10 +247,12 @@ func (s *suite) worlds(t *testing.T, r *trial, bases int) (seeds []int) {
 		return nil
 	}
 	for n := range bases {
-		seeds = append(seeds, s.seeds(t, r, 1+n*1000))
+		seeds = append(seeds, s.seeds(t, r, firstSeed(n)))
 	}
 	return seeds
 }
+
+func firstSeed(base int) int { return 1 + base*1000 }
 
 // seeds returns how many seeds, starting at from, it takes to find the mutant, or never if none of them finds it.
 func (s *suite) seeds(t *testing.T, r *trial, from int) int {
