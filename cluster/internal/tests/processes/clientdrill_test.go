@@ -58,8 +58,8 @@ var drillPrograms = []drillProgram{
 // moment, they stay silent. So the drill waits only for its commands, and reports its channels in a row of their own.
 const losesTopics = "Redisson"
 
-// TestClusterClientsWorkAfterEachStepOfTheDrill runs all libraries at once in one sharded cluster. It logs the table of
-// clients.md:
+// TestClusterClientsWorkAfterEachStepOfTheDrill runs all libraries at once in one sharded cluster. It logs how long
+// each takes to recover:
 //
 //	go test ./cluster/internal/tests/processes -tags processes,clients -run StepOfTheDrill -v
 func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3

@@ -41,7 +41,7 @@ const (
 )
 
 // TestApplicationsWorkAgainAfterSilentFaults runs libraries on three replicated nodes, through Sentinel and through the
-// HAProxy of the manual. No fault closes a connection. It logs the times of clients.md:
+// HAProxy of the manual. No fault closes a connection. It logs the times behind the advice in clients.md:
 //
 //	go test ./cluster/internal/tests/processes -tags processes,clients -run AfterSilentFaults -v
 func TestApplicationsWorkAgainAfterSilentFaults(t *testing.T) {
