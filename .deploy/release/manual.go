@@ -20,7 +20,7 @@ func (r *release) manual(dir string) (files []file, err error) {
 		}
 		files = append(files, tree...)
 	}
-	files = slices.DeleteFunc(files, func(f file) bool { return needsSources(f.path) })
+	files = slices.DeleteFunc(files, func(f file) bool { return forContributors(f.path) })
 	for _, name := range []string{"README.md", "LICENSE"} {
 		data, err := os.ReadFile(name)
 		if err != nil {
@@ -37,16 +37,17 @@ func (r *release) manual(dir string) (files []file, err error) {
 	return files, nil
 }
 
-// needsSources reports whether a file of .deploy is useless without a checkout.
-func needsSources(name string) bool {
-	return name == ".deploy/Dockerfile" || strings.HasPrefix(name, ".deploy/release")
-}
+// forContributors reports whether a path stays out of the packages, because it is of no use without a checkout: the
+// build tools, the contributor pages, and the benchmark output that the charts are drawn from.
+func forContributors(name string) bool { return contributorPath.MatchString(name) }
 
 var (
 	// relativeLink matches a link to a file, and captures its text, the path and the anchor.
 	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([\w./-]+)(#[^)]*)?\)`)
 	// packagedPath matches the checkout paths that release.manual reads.
 	packagedPath = regexp.MustCompile(`^(\.docs|\.deploy|README\.md|LICENSE)(/|$)`)
+	// contributorPath matches the exceptions among those paths.
+	contributorPath = regexp.MustCompile(`^(\.deploy/(Dockerfile|release)|\.docs/(dev|[^/]+\.txt))(/|$)`)
 
 	withoutDots = strings.NewReplacer(".docs", "docs", ".deploy", "deploy")
 )
@@ -56,7 +57,7 @@ func relink(page file) []byte {
 	return relativeLink.ReplaceAllFunc(page.data, func(link []byte) []byte {
 		parts := relativeLink.FindSubmatch(link)
 		text, to, anchor := parts[1], string(parts[2]), parts[3]
-		if target := path.Join(path.Dir(page.path), to); !packagedPath.MatchString(target) || needsSources(target) {
+		if target := path.Join(path.Dir(page.path), to); !packagedPath.MatchString(target) || forContributors(target) {
 			return text
 		}
 		return fmt.Appendf(nil, "[%s](%s%s)", text, withoutDots.Replace(to), anchor)

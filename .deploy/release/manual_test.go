@@ -36,4 +36,7 @@ func TestThePackagedManualHasTheFilesThatItLinks(t *testing.T) {
 	for _, name := range []string{"README.md", "LICENSE", "deploy/alerts.yaml", "deploy/dashboard.json"} {
 		assert.True(t, present["top/"+name], name)
 	}
+	for name := range present {
+		assert.NotRegexp(t, `^top/docs/(dev|.*\.txt)$`, name, "contributor pages and benchmark output stay out")
+	}
 }
