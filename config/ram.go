@@ -1,8 +1,8 @@
 package config
 
 // NeededRAM returns the bytes of RAM that a full server needs on the given number of cores. It returns 0 if MaxMemory
-// is 0, or is a percentage that LimitMemory has not converted yet. It implements "Sizing rules" in
-// .docs/reference/deployment.md. It excludes the executable, whose pages the kernel can drop.
+// is 0, or is a percentage that LimitMemory has not converted yet. It implements "Capacity planning" in
+// .docs/deploy.md. It excludes the executable, whose pages the kernel can drop.
 func (c *Config) NeededRAM(cores int) int64 {
 	if c.MaxMemory <= 0 {
 		return 0
