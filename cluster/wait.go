@@ -91,6 +91,15 @@ func (m *Member) SyncLog(done func(synced bool)) { m.logs.sync(done) }
 // SyncLog implements node.LogSyncer.
 func (j *Journal) SyncLog(done func(synced bool)) { j.logs.sync(done) }
 
+// LogLags implements node.LogSyncer.
+func (m *Member) LogLags() bool {
+	host := m.logs.host.Load()
+	return host != nil && host.LogLags()
+}
+
+// LogLags implements node.LogSyncer. A standalone server commits only what its own log has written.
+func (*Journal) LogLags() bool { return false }
+
 // sync syncs the log, if the node has one yet.
 func (l *logs) sync(done func(synced bool)) {
 	if host := l.host.Load(); host != nil {

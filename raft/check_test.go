@@ -25,7 +25,7 @@ func (w *world) check(n *node) {
 		most = m.log.last
 	}
 	if m.commit > m.log.last || m.applied > most || m.handed > most || m.disk.durable > m.log.last ||
-		m.handed > m.disk.durable && !m.snap.installing {
+		n.out.Apply.To > m.disk.durable && (m.role != Leader || m.configAt(n.out.Apply.To).Sealed) {
 		w.fail("raft:I6: n%d: applied %d, handed out %d, commit %d durable %d last %d", n.i, m.applied, m.handed, m.commit, m.disk.durable, m.log.last)
 	}
 	if len(m.disk.marks) > 0 && m.disk.marks[len(m.disk.marks)-1].last != m.log.last {

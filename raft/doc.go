@@ -42,7 +42,7 @@
 //     of the machine: encode or copy it before the next Step.
 //  3. Apply. Apply the entries of each span in order, skip noop and config entries, and report InApplied.
 //     [Machine.Entries] has the newest entries, the log has all. Clients may see the effect of an entry when its
-//     proposal is Committed.
+//     proposal is Committed. On a leader, that may be before the entry's Save is durable.
 //  4. Wake. When the clock reaches Output.Wake, first step everything that waits in the mailbox, then InWake. After a
 //     pause, unread heartbeats would otherwise look like a silent leader. Only InWake checks deadlines.
 //  5. Disk errors. Stop the process at a disk error. Do not retry, and do not report the Save.

@@ -135,16 +135,12 @@ func (m *Machine) learnCommit(to Index) {
 
 // advanceCommit raises a leader's commit index to the last entry that a majority holds, if that is of the leader's own
 // term (Raft, section 5.4.2 and figure 8). On all replicas it then updates whatever depends on the commit index.
-//
-// The majority must include the leader. It only applies entries that are durable on its own disk, so its reads would
-// otherwise have to wait for that disk.
 func (m *Machine) advanceCommit() {
 	before := m.settledConfig().Version
 	if m.role == Leader {
 		own := m.disk.durable
 		to := Index(m.quorumOf(uint64(own), func(p *peer) uint64 { return uint64(p.match) }))
 		to = m.knownToHolders(to)
-		to = min(to, own)
 		if term, ok := m.log.term(to); to > m.commit && ok && term == m.term {
 			m.commit = to
 			m.reads.look = true

@@ -238,7 +238,7 @@ func (m *Machine) emit() {
 	m.serveReads()
 	m.feedAll()
 	if m.role != Vacant && m.role != Halted && !m.snap.stateless() {
-		if to := min(m.lastToApply(), m.disk.durable); to > m.handed {
+		if to := min(m.lastToApply(), m.applyLimit()); to > m.handed {
 			m.out.Apply = Span{m.handed, to}
 			m.handed = to
 			m.pruneConfigs()

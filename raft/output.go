@@ -5,7 +5,7 @@ package raft
 type Output struct {
 	Save  *Save       // nil: there is nothing to save
 	Send  []Outgoing  // each may leave when its After is durable; order and delivery do not matter
-	Apply Span        // the state machine applies these entries in order; they are committed and durable here. Empty if From == To
+	Apply Span        // the state machine applies these entries in order; they are committed, and durable here unless this replica leads. Empty if From == To
 	Done  []Outcome   // exactly one for each proposal, read, change and transfer
 	Load  []LoadOrder // entries to be read from the log for peers that lag; answer each with Loaded
 	Snap  []SnapOrder

@@ -1,8 +1,10 @@
 package raft
 
-// A leader whose disk stalls commits nothing, but it still answers reads. An election would interrupt those until a
-// majority has synced its votes and the new leader's first entry. So the leader only hands over if the other voters
-// include a majority whose disks work. When the nodes share their storage, they usually don't.
+// A leader doesn't need its own disk for a while: it commits and applies the entries that a majority of the voters has
+// stored, even if it isn't one of them. Once its disk counts as stalled, it refuses proposals, but still answers reads.
+// An election would interrupt those until a majority has synced its votes and the new leader's first entry. So the
+// leader only hands over if the other voters include a majority whose disks work. When the nodes share their storage,
+// they usually don't.
 //
 // A follower doesn't know the state of its disk: it may be idle, or acknowledge entries without a sync. So it tries the
 // disk with a synced Save as soon as its leader reports itself unfit. If that trial isn't over quickly, the follower
@@ -21,6 +23,19 @@ type trial struct {
 type trialReport struct {
 	begun  Time // when the peer first answered during the stall, so that its trial had begun
 	passed bool
+}
+
+// applyLimit returns the last entry that this replica's disk allows it to apply, once that entry is committed.
+//
+// A leader may run ahead of its disk, because its reads must see every committed entry, and would otherwise wait for
+// the disk. Its log on disk is then merely shorter: it was durable before the election, and a leader never truncates.
+// A follower's disk may still hold overwritten entries, which the caller could load and apply. A seal has to be durable
+// too: see Legacy.
+func (m *Machine) applyLimit() Index {
+	if m.role == Leader {
+		return max(m.disk.durable, m.beforeSeal(m.log.last))
+	}
+	return m.disk.durable
 }
 
 // trialTime is how long a trial can run before the follower's messages reflect it. The delay keeps a healthy follower
@@ -59,7 +74,7 @@ func (m *Machine) followStall() {
 	if l := &m.lead; !m.stalled() {
 		l.stalledAt = 0
 	} else if l.stalledAt == 0 {
-		l.stalledAt = m.now
+		l.stalledAt, l.nextBeat = m.now, m.now // the heartbeat starts the trials
 	}
 }
 
@@ -73,14 +88,18 @@ func (m *Machine) leniency() Time {
 }
 
 // noteTrial learns the state of a peer's trial from a HeartbeatResp. An AppendResp would not do, because it waits for
-// the disk, and so its Unfit flag may be old.
+// the disk, and so its Unfit flag may be old. Writes are waiting, so the leader asks again as soon as the trial is due.
 func (m *Machine) noteTrial(p *peer, msg *Message) {
 	switch since := m.lead.stalledAt; {
 	case since == 0 || msg.Round != p.round || p.roundSent < since:
+		return
 	case p.trial.begun < since:
 		p.trial = trialReport{begun: m.now}
 	default:
 		p.trial.passed = !msg.Unfit && p.roundSent >= p.trial.begun+m.trialTime()
+	}
+	if due := p.trial.begun + m.trialTime(); p.roundSent < due {
+		m.lead.nextBeat = min(m.lead.nextBeat, due)
 	}
 }
 

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -110,4 +111,33 @@ func TestAStalledLeaderOutlastsABriefSilence(t *testing.T) { // raft:D12
 	w.isolate(l.i)
 	w.run(1500 * Millisecond)
 	assert.NotEqual(t, Leader, l.m.role)
+}
+
+func TestAHungLeaderCommitsWithItsFollowersUntilItHandsOver(t *testing.T) { // raft:D12
+	for _, voters := range []int{3, 5} {
+		for seed := range uint64(5) {
+			w := newWorld(t, plan{voters: voters, seed: seed})
+			l := w.around()[0]
+			w.run(Time(seed) * 10 * Millisecond) // the stall begins anywhere between two heartbeats
+			l.fsync = Never
+			for end := w.now + l.m.cfg.DiskStall; w.now < end; {
+				write, read := l.propose(fmt.Sprint(w.now)), l.read()
+				w.run(5 * Millisecond)
+				require.Equal(t, Committed, w.outcomes[write].Result)
+				require.Equal(t, Committed, w.outcomes[read].Result)
+			}
+			acknowledged := slices.Clone(l.state)
+
+			require.Equal(t, Busy, w.wait(l.propose("refused")).Why)
+			w.run(l.m.cfg.Heartbeat)
+			next := w.leader()
+			require.True(t, next != nil && next != l && next.m.settled(), "%d voters, seed %d", voters, seed)
+
+			l.crash(0) // its disk has none of those entries
+			l.fsync = Millisecond
+			l.start()
+			w.level()
+			assert.Equal(t, acknowledged, l.state)
+		}
+	}
 }

@@ -117,3 +117,33 @@ func TestScenarioOthersTakeOverFromAHungDisk(t *testing.T) { // raft:D12
 		})
 	}
 }
+
+func TestScenarioWritesContinueWhileOnlyTheLeadersDiskHangs(t *testing.T) { // raft:D12
+	simtest.Slow(t)
+	for _, policy := range []string{"always", "everysec"} {
+		t.Run(policy, func(t *testing.T) {
+			inBothKinds(t, 3, func(t *testing.T, w *World) {
+				w.setFsync(t, policy)
+				w.until(restWithin, func() string { return w.unrest() + w.uneven() })
+				old := w.leaderOfKey("bar")
+				writer := w.talk(w.others(old)[0])
+				old.slow = slowFor
+				count, longest := 0, time.Duration(0)
+				for end := w.Elapsed() + 2500*time.Millisecond; w.Elapsed() < end; w.pass(5 * time.Millisecond) {
+					began := w.Elapsed()
+					count++
+					require.Equal(t, fmt.Sprint(":", count), writer.do("INCR", "bar"))
+					longest = max(longest, w.Elapsed()-began)
+				}
+				assert.Less(t, longest, 100*time.Millisecond, "in simulated time")
+				assert.NotSame(t, old, w.leaderOfKey("bar"))
+
+				old.slow = 0
+				old.crash(true)
+				old.start()
+				w.until(restWithin, w.unrest)
+				assert.Equal(t, fmt.Sprintf(`"%d"`, count), w.talk(old).do("GET", "bar"))
+			})
+		})
+	}
+}

@@ -13,15 +13,18 @@ import (
 	"duva/resp"
 )
 
-// WAITAOF waits until writes have been synced to disk. A write is in its node's log before the client gets the reply,
-// so one sync of that log is enough, regardless of the fsync setting. For other nodes, the command first counts the
-// replicas as WAIT does, and then asks all nodes to sync their logs.
+// WAITAOF waits until writes have been synced to disk. A node applies a write before the client gets the reply,
+// so one SyncLog is enough for that node, regardless of the fsync setting. For other nodes, the command first counts
+// the replicas as WAIT does, and then asks all nodes to sync their logs.
 
 // LogSyncer is implemented by a Cluster or Journal that can sync its log on request.
 type LogSyncer interface {
-	// SyncLog makes all entries that the log has written durable. done is called once, possibly on another actor. The
+	// SyncLog makes all entries that the node has applied durable. done is called once, possibly on another actor. The
 	// node does not call SyncLog again before then.
 	SyncLog(done func(synced bool))
+
+	// LogLags reports whether the node has applied entries that so far only the logs of other nodes have written.
+	LogLags() bool
 }
 
 // diskWait is the WAITAOF-specific part of a copiesWait. It is owned by the node actor.
@@ -86,7 +89,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
 		return
 	case c.work.kind == session.Exec:
-		d.local = log != nil && n.Config().Fsync == config.FsyncAlways
+		d.local = log != nil && n.Config().Fsync == config.FsyncAlways && !log.LogLags()
 		d.append(call.Reply)
 		return
 	case c.sess.Relays() && log != nil: // many clients share a forwarding connection, so wait only for our own log

@@ -39,6 +39,7 @@
 // One frame to another node confirms the reads of all groups: see readindex.go.
 // A follower with a lease knows the keys of the entries that it has not applied: see lease.go.
 // A snapshot may precede a stop or a new replica: see snapahead.go.
+// A leader may apply entries that its log has yet to write: see ahead.go.
 // Many writers share a sync: see groupcommit.go.
 // The groups take turns to compare their states: see compare.go.
 // A state that the group may lack is set aside before it is deleted: see aside.go, and package raft for the rule.

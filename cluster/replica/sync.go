@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -32,30 +33,40 @@ type syncEnded struct{ s *persist.Syncing }
 
 func (syncEnded) toLog() {}
 
-// Sync makes everything flushed so far durable, regardless of the fsync policy, and then calls done from the log actor.
+// Sync makes all entries applied so far durable, regardless of the fsync policy, and calls done from the log actor.
 // The argument synced is false if the log has been closed or has failed, or if the Host has no disk. The caller must
 // limit the number of calls in flight.
 func (h *Host) Sync(done func(synced bool)) {
-	actor.After(h.sys, 0, h.log, logMessage(&syncOrder{done: done})) // unlike Tell, a timer gets through a full mailbox
+	o := &syncOrder{saves: h.ahead.needed.Load(), done: done}
+	actor.After(h.sys, 0, h.log, logMessage(o)) // unlike Tell, a timer gets through a full mailbox
 }
 
 // syncOrder is a call of Host.Sync.
 type syncOrder struct {
-	number uint64 // the last flush that must be durable
+	saves  uint64 // the last Save that must be written first: see appliedAhead
+	number uint64 // the last flush that must be durable, or unwritten
 	done   func(synced bool)
 }
 
 func (*syncOrder) toLog() {}
 
+// unwritten stands for the number of a flush that has yet to happen.
+const unwritten = math.MaxUint64
+
 // order queues a call to Host.Sync.
 func (a *logActor) order(o *syncOrder) {
-	o.number = a.log.Number()
+	o.number = unwritten
 	a.orders = append(a.orders, o)
 	a.serveOrders()
 }
 
 // serveOrders completes the Host.Sync calls whose flushes are durable or never will be, and starts a sync for the rest.
 func (a *logActor) serveOrders() {
+	for _, o := range a.orders {
+		if o.saves <= a.host.ahead.written.Load() {
+			o.number = min(o.number, a.log.Number())
+		}
+	}
 	for len(a.orders) > 0 && (a.ended || a.orders[0].number <= a.log.Durable()) {
 		a.orders[0].done(!a.ended)
 		a.orders = slices.Delete(a.orders, 0, 1)

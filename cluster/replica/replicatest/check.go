@@ -37,7 +37,7 @@ func (n *node) Stepped(id raft.Group, m *raft.Machine, in *raft.Input, out *raft
 	if out.Save != nil {
 		r.save(out.Save, before)
 	}
-	r.checkView(&before, v)
+	r.checkView(&before, v, out.Apply)
 	if v.Role == raft.Leader && (before.Role != raft.Leader || before.Term != v.Term) {
 		r.leads(v)
 	}
@@ -55,9 +55,11 @@ func (n *node) Stepped(id raft.Group, m *raft.Machine, in *raft.Input, out *raft
 }
 
 // checkView checks raft:I6 and raft:I7 within one life of the replica.
-func (r *replicaGhost) checkView(before, v *raft.View) {
+func (r *replicaGhost) checkView(before, v *raft.View, apply raft.Span) {
 	switch {
-	case v.Applied > v.Commit || v.Commit > v.Last || v.Applied > v.Durable && !v.Installing:
+	case apply.To > v.Durable && v.Role != raft.Leader:
+		r.fail("raft:I6: a %v applies entry %d, but only %d is durable", v.Role, apply.To, v.Durable)
+	case v.Applied > v.Commit || v.Commit > v.Last:
 		r.fail("raft:I6: applied %d, commit %d, last %d, durable %d", v.Applied, v.Commit, v.Last, v.Durable)
 	case r.n.states[r.g.id] != nil && v.Applied > r.n.states[r.g.id].at:
 		r.fail("raft:I6: applied %d, the state is at %d", v.Applied, r.n.states[r.g.id].at)
