@@ -61,8 +61,8 @@
 //     Options.LeaseDrift.
 //   - No message claims anything that the sender's disk could still lose. See Message for the conditions.
 //   - A removed replica cannot disturb the group. Ids are never reused.
-//   - A leader without a majority resigns within Options.ElectionMax, plus DiskStall if its disk is stalled. A node that
-//     returns does not disturb a leader with a majority.
+//   - A leader without a majority resigns within Options.ElectionMax, plus DiskStall if its disk has stalled lately.
+//     A node that returns does not disturb a leader with a majority.
 //   - Slow disks alone do not stop a leader's reads. It only hands over to a majority whose disks work: see stall.go.
 //   - Every list has a limit. It is documented at its option or constant.
 //

@@ -15,7 +15,8 @@ type leadership struct {
 	reached  Index // the commit index at progress
 	progress Time  // the latest heartbeat at which the commit index had risen or had reason not to
 
-	stalledAt Time // when its disk stalled; 0: it works
+	stalledAt    Time // when its disk stalled; 0: it works
+	lenientUntil Time // see leniency
 
 	catchUpAt Time // when the spares get what is withheld from them; 0: nothing is
 	caughtUp  Time // when they last did

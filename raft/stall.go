@@ -71,17 +71,25 @@ func (m *Machine) failsTrial() bool {
 
 // followStall records when a leader's stall began. It runs at the end of each Step.
 func (m *Machine) followStall() {
-	if l := &m.lead; !m.stalled() {
+	l := &m.lead
+	if !m.stalled() {
 		l.stalledAt = 0
-	} else if l.stalledAt == 0 {
+		return
+	}
+	if l.stalledAt == 0 {
 		l.stalledAt, l.nextBeat = m.now, m.now // the heartbeat starts the trials
 	}
+	l.lenientUntil = m.now + stallMemory*m.cfg.DiskStall
 }
+
+// stallMemory is how long a leader stays lenient after a stall, in units of DiskStall. A slow disk seems to recover
+// whenever a sync ends.
+const stallMemory = 3
 
 // leniency returns how much longer than ElectionMax a leader waits for a silent majority. If a stalled leader resigned
 // after a brief pause, there might be no disks to elect the next one.
 func (m *Machine) leniency() Time {
-	if m.stalled() {
+	if m.stalled() || m.now < m.lead.lenientUntil {
 		return m.grace + m.cfg.DiskStall
 	}
 	return m.grace

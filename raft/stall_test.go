@@ -141,3 +141,26 @@ func TestAHungLeaderCommitsWithItsFollowersUntilItHandsOver(t *testing.T) { // r
 		}
 	}
 }
+
+// A disk that takes two seconds for each sync only counts as stalled for half of the time.
+func TestALeaderOutlastsABriefSilenceBetweenTwoStalls(t *testing.T) { // raft:D12
+	w := newWorld(t, plan{voters: 3, seed: 2})
+	l := w.around()[0]
+	for _, n := range w.nodes {
+		n.fsync = Never
+	}
+	w.writeAndRead(l, 2000*Millisecond)
+	l.flush()
+	w.isolate(l.i)
+	w.run(800 * Millisecond)
+	w.heal()
+	w.run(100 * Millisecond)
+	require.Equal(t, Leader, l.m.role)
+
+	l.fsync = Millisecond
+	l.flush()
+	w.run(stallMemory * l.m.cfg.DiskStall)
+	w.isolate(l.i)
+	w.run(400 * Millisecond)
+	assert.NotEqual(t, Leader, l.m.role)
+}

@@ -138,6 +138,7 @@ func (h *digest) ballot(b *ballot) {
 func (h *digest) lead(l *leadership) {
 	h.add(uint64(l.noop), uint64(l.since), uint64(l.nextBeat), uint64(l.round), uint64(l.quorum), uint64(l.quorumSent), uint64(l.reached), uint64(l.progress), uint64(l.offerAt), uint64(len(l.peers)))
 	h.add(uint64(l.catchUpAt), uint64(l.caughtUp), uint64(l.compareAt), uint64(l.oddSince), uint64(l.stalledAt))
+	h.add(uint64(l.lenientUntil))
 	h.flags(l.noLease)
 	for _, t := range l.sent {
 		h.add(uint64(t))
