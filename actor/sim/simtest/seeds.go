@@ -23,6 +23,7 @@ var (
 // Seeds returns the number of seeds that a simulation runs. Without -sim.seeds this is usual, or a default if usual is 0. Both
 // shrink in a short run.
 func Seeds(usual int) int {
+	relaxCollector()
 	switch {
 	case *seeds != 0:
 		return *seeds

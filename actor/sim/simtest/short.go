@@ -14,6 +14,7 @@ func Short() bool { return testing.Short() || os.Getenv("TEST_LENGTH") != "long"
 
 // Rounds returns n, the number of seeds or rounds of a random test. In a short run it returns a tenth of n, rounded up.
 func Rounds[N int | uint64](n N) N {
+	relaxCollector()
 	if Short() {
 		return (n + shortDivisor - 1) / shortDivisor
 	}
@@ -25,6 +26,7 @@ func Rounds[N int | uint64](n N) N {
 // uses for every change.
 func Slow(t *testing.T) {
 	t.Helper()
+	relaxCollector()
 	if os.Getenv("TEST_LENGTH") != "medium" {
 		Long(t)
 	}
@@ -34,6 +36,7 @@ func Slow(t *testing.T) {
 // seconds.
 func Long(t *testing.T) {
 	t.Helper()
+	relaxCollector()
 	if Short() && *seeds == 0 && *OneSeed == 0 {
 		t.Skip("too slow for a short run: set TEST_LENGTH=long")
 	}

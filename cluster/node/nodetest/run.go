@@ -49,14 +49,10 @@ type Options struct {
 // Tests with fewer seeds run each of them once.
 const repeatOneIn = 16
 
-// collectorPercent is the GOGC of simulations. With the default of 100, the collector takes up to a third of their time.
-const collectorPercent = 300
-
 // Run runs f in a new world for each seed, as parallel subtests. A subtest fails if f or a check of the world fails,
 // and prints the command that repeats its seed.
 func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 	t.Helper()
-	debug.SetGCPercent(collectorPercent)
 	replay := simtest.ReplayCommand(t)
 	all := t
 	run := func(t *testing.T, seed uint64) {
