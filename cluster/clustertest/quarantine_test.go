@@ -159,6 +159,19 @@ func TestScenarioAQuarantineEnds(t *testing.T) { // cluster:N8
 	}
 }
 
+func TestFindingsNameThePeersOfAPossibleCopyByTheirIDs(t *testing.T) {
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		s, peer := w.servers[2], strings.Trim(w.talk(w.servers[0]).do("CLUSTER", "MYID"), `"`)
+		s.crash(false)
+		s.relocate()
+		startTogether(s)
+		w.pass(8 * time.Second)
+		findings := w.talk(s).do("HEALTH", "FINDINGS")
+		assert.NotContains(t, findings, `":0"`)
+		assert.Regexp(t, "Node "+peer+" is not responding.*may be a copy", findings)
+	})
+}
+
 func TestScenarioANodeWithAnOutdatedJoinRestartsAnywhere(t *testing.T) { // cluster:N8
 	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
 		s := w.servers[2]

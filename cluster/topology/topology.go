@@ -17,6 +17,10 @@ const (
 	// MaxFactor is the largest replication factor.
 	MaxFactor = 9
 
+	// NoAddress replaces a member's addresses on a node that must not use them, because that node may be a copy. It is
+	// what Redis Cluster shows for an unknown address.
+	NoAddress = ":0"
+
 	// TraitsLevel is the lowest level on which a topology has the Traits of the members, and Databases.
 	TraitsLevel = level.Traits
 

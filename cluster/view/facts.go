@@ -2,6 +2,7 @@ package view
 
 import (
 	"duva/cluster/findings"
+	"duva/cluster/topology"
 )
 
 // Facts returns the facts for the findings. There are hardly any unless this node is a member. Findings about the clock do not come from
@@ -15,9 +16,9 @@ func (v *View) Facts() *findings.Cluster {
 	for i := range v.nodes {
 		switch n := &v.nodes[i]; {
 		case n.Health == Dead:
-			f.Dead = append(f.Dead, findings.Node{Address: n.Client, Fault: n.Fault})
+			f.Dead = append(f.Dead, n.described())
 		case !n.Linked:
-			f.Apart = append(f.Apart, findings.Node{Address: n.Client, Fault: n.Fault})
+			f.Apart = append(f.Apart, n.described())
 		}
 	}
 	f.Leaderless = List(len(v.Shards), v.unled)
@@ -46,6 +47,14 @@ func (v *View) Facts() *findings.Cluster {
 		}
 	}
 	return f
+}
+
+// described returns the node as a finding refers to it: by its address, or by its ID if the address is hidden.
+func (n *node) described() findings.Node {
+	if n.Client == topology.NoAddress {
+		return findings.Node{Address: n.id, Fault: "this server does not contact it, because its own dir may be a copy"}
+	}
+	return findings.Node{Address: n.Client, Fault: n.Fault}
 }
 
 // voters returns how many nodes vote in a shard's group, and how many of them answer. known is false while no leader has reported

@@ -25,7 +25,7 @@ func (v *View) zoneFacts() (f findings.Zones) {
 	var zones []string
 	for i := range t.Members {
 		if m := &t.Members[i]; m.Zone == "" {
-			f.Without = append(f.Without, m.Client)
+			f.Without = append(f.Without, v.nodes[v.find(m.ID)].described().Address)
 		} else {
 			zones = append(zones, m.Zone)
 		}

@@ -35,9 +35,6 @@ func (q *Quarantine) Needless(self Process, members []topology.Member) bool {
 	return len(members) > 0 && !slices.ContainsFunc(members, avoided)
 }
 
-// noAddress is what Redis Cluster shows for a node whose address is unknown.
-const noAddress = ":0"
-
 // Hide returns the members without the avoided addresses, so that neither clients nor gossip use them.
 func (q *Quarantine) Hide(self Process, members []topology.Member) []topology.Member {
 	if !q.Active() {
@@ -49,7 +46,7 @@ func (q *Quarantine) Hide(self Process, members []topology.Member) []topology.Me
 		case m.ID == self.Node:
 			m.Client, m.Peer = self.Client, self.Peer
 		case q.Avoids(m.Peer):
-			m.Client, m.Peer = noAddress, noAddress
+			m.Client, m.Peer = topology.NoAddress, topology.NoAddress
 		}
 	}
 	return members
