@@ -32,3 +32,28 @@ func TestScenarioAnInMemoryNodeThatRestartsInQuickSuccessionLosesNoKey(t *testin
 		}
 	}
 }
+
+// The lives of one server must not fill the places that a high replication factor leaves open.
+func TestScenarioQuickRestartsLoseNoKeyIfTheFactorExceedsTheServers(t *testing.T) {
+	simtest.Slow(t)
+	runUnstarted(t, Plan{Servers: 3, Shards: 3, Factor: 5, Volatile: true}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		keys := []string{"a", "b", "c"} // one in each shard
+		for _, key := range keys {
+			require.Equal(t, "+OK", w.talk(w.leaderOfKey(key)).do("SET", key, "value"))
+		}
+		s := w.others(w.leaderOf(0))[0]
+		for range 5 {
+			s.crash(false)
+			s.start()
+			w.pass(900 * time.Millisecond)
+		}
+		w.until(healWithin, w.unrest)
+		for _, key := range keys {
+			require.Equal(t, ":1", w.talk(w.leaderOfKey(key)).do("EXISTS", key), key)
+		}
+	})
+}

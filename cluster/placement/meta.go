@@ -48,7 +48,7 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 	}
 	votes := map[string]int{} // by zone
 	crowd := func(w topology.Want) int { return votes[in.Topology.Member(w.Node).Zone] }
-	for i := range MetaVoters(in.stayingServers(), in.Pairs && (!in.Growing || len(have) > 1)) {
+	for i := range MetaVoters(Servers(in.Topology, in.InMemory), in.Pairs && (!in.Growing || len(have) > 1)) {
 		best := i
 		for j := i + 1; j < fit; j++ {
 			if crowd(want[j]) < crowd(want[best]) {
@@ -63,19 +63,6 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 		}
 	}
 	return want
-}
-
-// stayingServers counts the members that are not being drained, up to maxMetaVoters. In memory, the lives of a server
-// count once. Otherwise two quick restarts of one server in three would call for five voters, and once two of its ended
-// lives voted, the group would have lost its majority.
-func (in *Input) stayingServers() int {
-	addresses := make([]string, 0, maxMetaVoters)
-	for _, m := range in.Topology.Members {
-		if len(addresses) < maxMetaVoters && !m.Draining && !(in.InMemory && slices.Contains(addresses, m.Peer)) {
-			addresses = append(addresses, m.Peer)
-		}
-	}
-	return len(addresses)
 }
 
 // Name returns the name of a group in messages.

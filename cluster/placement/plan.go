@@ -90,9 +90,9 @@ type seat struct {
 
 type plan struct {
 	count   int   // of members
+	servers int   // see Servers
 	stay    nodes // those that may keep their replicas
 	take    nodes // those that may get further replicas and leaders
-	drained nodes
 	absent  nodes
 	near    []nodes // by node: the others in its zone
 	have    func(raft.Group) []raft.Member
@@ -105,16 +105,14 @@ type plan struct {
 func newPlan(in *Input) *plan {
 	t := in.Topology
 	p := &plan{count: len(t.Members), near: zonesOf(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
-	p.pairs = in.Pairs && !in.Growing
+	p.pairs, p.servers = in.Pairs && !in.Growing, Servers(t, in.InMemory)
 	index := make(map[raft.NodeID]int, p.count)
 	for i, m := range t.Members {
 		index[m.ID] = i
 		if in.Have != nil && slices.Contains(in.Absent, m.ID) {
 			p.absent = p.absent.with(i)
 		}
-		if m.Draining {
-			p.drained = p.drained.with(i)
-		} else if !slices.Contains(in.Dead, m.ID) {
+		if !m.Draining && !slices.Contains(in.Dead, m.ID) {
 			p.stay = p.stay.with(i)
 			if !slices.Contains(in.Silent, m.ID) {
 				p.take = p.take.with(i)
@@ -177,7 +175,7 @@ func (p *plan) stays(t *topology.Topology, shard int, w seat) bool {
 // complete gives the shard as many replicas as the factor and the number of nodes allow, and replaces those that cannot
 // stay. If no other node can take the place of such a node, it stays.
 func (p *plan) complete(t *topology.Topology, shard int) {
-	replicas := max(1, min(t.Factor, p.count-p.drained.len()))
+	replicas := max(1, min(t.Factor, p.servers))
 	for len(p.shards[shard]) > replicas {
 		p.remove(shard, p.dispensable(shard))
 	}

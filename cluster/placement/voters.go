@@ -25,3 +25,16 @@ func Pairs(t *topology.Topology, inMemory bool) bool {
 	older := func(m topology.Member) bool { return m.Highest < level.Pairs }
 	return !inMemory && !slices.ContainsFunc(t.Members, older)
 }
+
+// Servers returns how many replicas a group could have: the number of members that are not being drained, up to
+// topology.MaxFactor. In memory, the lives of a server count once. Otherwise two quick restarts of one server in three
+// could call for five voters, and once two of its ended lives voted, the group would have lost its majority.
+func Servers(t *topology.Topology, inMemory bool) int {
+	addresses := make([]string, 0, topology.MaxFactor)
+	for _, m := range t.Members {
+		if len(addresses) < topology.MaxFactor && !m.Draining && !(inMemory && slices.Contains(addresses, m.Peer)) {
+			addresses = append(addresses, m.Peer)
+		}
+	}
+	return len(addresses)
+}
