@@ -113,6 +113,12 @@ func (noOrigins) Missing(*Key, Millis) (Absence, string)      { return Unknown, 
 func (noOrigins) Store(*Space, *Call, bool) (Absence, string) { return Unknown, "" }
 func (noOrigins) Written(*Key)                                {}
 func (noOrigins) Emptied()                                    {}
+func (noOrigins) Prefetches(*Key) bool                        { return true }
+func (noOrigins) Lasting(*Call) bool                          { return false }
+func (noOrigins) Patterns() []string                          { return nil }
+func (noOrigins) Writes(*Key) uint32                          { return 0 }
+func (noOrigins) Form([]byte) OriginForm                      { return 0 }
+func (noOrigins) Edits([]byte) bool                           { return false }
 func (noOrigins) Entire(*Key) bool                            { return false }
 
 // BenchmarkBatch runs batches on one owner with a million keys. ns/op is the time for one key.

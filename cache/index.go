@@ -29,9 +29,6 @@ func ParseIndex(args [][]byte) (*Index, error) {
 // Name returns the name of the index.
 func (x *Index) Name() string { return x.def.Name }
 
-// Level returns the minimum feature level that a cluster needs for this index.
-func (x *Index) Level() int { return x.def.Level() }
-
 // IdleLimit returns how long the index may go unused before it expires, or 0 if it is not TEMPORARY.
 func (x *Index) IdleLimit() time.Duration { return x.def.IdleLimit() }
 

@@ -5,10 +5,9 @@ import (
 	"duva/resp"
 )
 
-// Search is a running FT.SEARCH or FT.INFO, or one round of a Query. It visits shards in any order, in slices, so that
-// other commands run in between:
+// Search is one round of a Query. It visits shards in any order, in slices, so that other commands run in between:
 //
-//	q, err := index.Search(args, nil)
+//	q, err := index.SearchRound(args, query.Round(), nil)
 //	for _, shard := range shards {
 //		for done := false; !done; {
 //			done = q.Step(space, shard, now) // with the owner of the shard held
@@ -17,8 +16,7 @@ import (
 //			}
 //		}
 //	}
-//	q.Merge(partial) // from q.Partial of the same command for other shards
-//	q.Reply(reply)
+//	query.Merge(q.Partial())
 //
 // A shard's result reflects its exact state at the last slice that ran on it. A slice lasts until Busy reports true, or
 // until Partial or Reply is called. Throughout a slice, the caller must hold the shard's owner (its actor) and pass the
@@ -28,15 +26,6 @@ type Search struct {
 	joint *search.Joint
 }
 
-// Search parses a complete FT.SEARCH or FT.INFO command for the index. It does not retain args. An error's message is
-// the reply to send.
-//
-// The search sees only keys for which readable returns true, even when it counts matches or selects nearest neighbors.
-// A nil readable allows all keys. Unlike [Index.Query], it does no stemming or ranking.
-func (x *Index) Search(args [][]byte, readable func(key []byte) bool) (*Search, error) {
-	return x.SearchRound(args, nil, readable)
-}
-
 // Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE, FT.HYBRID or FT.TAGVALS. It runs in rounds, each of which merges
 // the results of [Index.SearchRound] from all shards. See [Space.Answer].
 type Query = search.Query
@@ -44,11 +33,10 @@ type Query = search.Query
 // QueryCursor holds the rows of a Query that have not been read yet.
 type QueryCursor = search.Cursor
 
-// Query parses a complete command for the index. If literal is set, the command is interpreted as by [Index.Search]. It
-// does not retain args. An error's message is the reply to send.
-func (x *Index) Query(args [][]byte, literal bool) (*Query, error) {
+// Query parses a complete command for the index. It does not retain args. An error's message is the reply to send.
+func (x *Index) Query(args [][]byte) (*Query, error) {
 	x.def.NoteUse()
-	return search.NewQuery(x.def, args, literal)
+	return search.NewQuery(x.def, args)
 }
 
 // Answer runs a Query to completion without yielding. The Space must have all shards. args and readable are passed to
@@ -70,8 +58,11 @@ func (s *Space) Answer(q *Query, x *Index, args [][]byte, readable func(key []by
 	return nil
 }
 
-// SearchRound is like Search, but for one round of a Query that was parsed from the same command. Only that query can
-// merge the result.
+// SearchRound prepares one round of a Query that was parsed from the same command. Only that query can merge the
+// result. It does not retain args. An error's message is the reply to send.
+//
+// The search sees only keys for which readable returns true, even when it counts matches or selects nearest neighbors.
+// A nil readable allows all keys.
 func (x *Index) SearchRound(args [][]byte, round []byte, readable func(key []byte) bool) (*Search, error) {
 	s, err := search.NewSearch(x.def, args, round, readable)
 	if err != nil {

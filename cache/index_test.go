@@ -77,7 +77,7 @@ func (ic *indexClient) create(command [][]byte, r *resp.Reply) error {
 // search runs a search for each owner, and merges their partial results.
 func (ic *indexClient) search(command [][]byte, r *resp.Reply) error {
 	x := ic.indexes[slices.IndexFunc(ic.indexes, func(x *Index) bool { return x.Name() == string(command[1]) })]
-	merged, err := x.Query(command, false)
+	merged, err := x.Query(command)
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,7 @@ const (
 	HoldsDeadlines
 )
 
-// OriginForms reports the OriginForm for each key. A Recorder may implement it, and so may Origins with write-through
-// keys.
+// OriginForms reports the OriginForm for each key. It is a part of Origins, and a Recorder may implement it.
 type OriginForms interface{ Form(key []byte) OriginForm }
 
 // originFormLevel is the first feature level at which a Recorder's OriginForms are enforced.
@@ -31,7 +30,7 @@ const originFormLevel = 5
 
 // Refusal returns the error reply if the call would give its i-th key a value that f does not allow, and "" otherwise.
 // If s is nil, calls whose result depends on current values are allowed. Whether a hash command such as HEXPIRE may set
-// field TTLs is decided by FieldGuard instead.
+// field TTLs is decided by Origins.Lasting instead.
 func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
 	if f == 0 || !c.InZero(i) || !c.Alters(i) || f.allows(s, c, i) {
 		return ""

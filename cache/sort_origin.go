@@ -11,14 +11,6 @@ import (
 // from the cache, and the call waits while they are loaded from their origins. The survey is repeated until no key is
 // missing, because the keys for GET depend on the values for BY, and because other clients keep writing.
 
-// patternOrigins is an optional interface of Origins.
-type patternOrigins interface {
-	// Patterns returns the key patterns of all origins whose keys SORT can read.
-	Patterns() []string
-	// Writes returns a number that changes whenever a client's write to k is sent to the key's origin.
-	Writes(k *Key) uint32
-}
-
 // sorter is an optional interface of Command.Handler.
 type sorter interface {
 	// SortPatterns returns the BY and GET patterns that a script call may pass to SORT.
@@ -61,14 +53,14 @@ func (s *Space) SortsRows(c *Call) bool {
 	if c.Cmd.Handler == nil && c.Cmd.Scope == ScopeKeys {
 		return false // the common case
 	}
-	origins, ok := s.stores[0].origins.(patternOrigins)
+	origins := s.stores[0].origins
 	if script, is := c.Cmd.Handler.(sorter); is {
-		return ok && slices.ContainsFunc(script.SortPatterns(c.Args), func(pattern string) bool {
+		return origins != nil && slices.ContainsFunc(script.SortPatterns(c.Args), func(pattern string) bool {
 			overlaps := func(origin string) bool { return overlap([]byte(pattern), origin) }
 			return slices.ContainsFunc(origins.Patterns(), overlaps)
 		})
 	}
-	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
+	return origins != nil && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
 }
 
 // LoadSorted asks the origins for the keys that SORT patterns refer to. It covers the given call and, in a transaction,
@@ -147,7 +139,7 @@ func (l *sortLoads) ask(s *Space, k *Key, now Millis) bool {
 	origins := s.store(k).origins
 	next, errReply := origins.Missing(k, now)
 	if next == Unknown {
-		l.absent[string(k.Bytes)] = origins.(patternOrigins).Writes(k)
+		l.absent[string(k.Bytes)] = origins.Writes(k)
 	}
 	l.errReply = errReply
 	return next == Awaited
@@ -158,7 +150,7 @@ func (l *sortLoads) isMissing(s *Space, k *Key, now Millis) bool {
 		return false
 	}
 	writes, absent := l.absent[string(k.Bytes)]
-	return !absent || writes != s.store(k).origins.(patternOrigins).Writes(k)
+	return !absent || writes != s.store(k).origins.Writes(k)
 }
 
 // survey finds the keys that are missing for the calls from first up to, but not including, end.
@@ -176,7 +168,7 @@ func (s *Space) survey(first, end *Call, now Millis) {
 			return false
 		})
 	} else {
-		copies, origins := s.newCopies(note), s.stores[0].origins.(patternOrigins).Patterns()
+		copies, origins := s.newCopies(note), s.stores[0].origins.Patterns()
 		for _, c := range calls {
 			c.Rehearsal = copies.rehearse(c, now, origins)
 		}

@@ -56,7 +56,7 @@ func (s *Space) overwritten(c *Call, k *Key) {
 	}
 }
 
-// OriginEdits is an optional interface of Origins.
+// OriginEdits is the part of Origins that learns of changes to loaded values.
 type OriginEdits interface {
 	// Edits notes that a call has changed a loaded value, and reports whether it counts as loaded all the same. Its
 	// deadline is firm then.

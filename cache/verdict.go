@@ -74,19 +74,13 @@ func (v Verdict) Fault(c *Call) string {
 // RefusedFieldDeadlines is the reason for the verdict Lasting.
 const RefusedFieldDeadlines = "fields of a hash can have deadlines only if its origin is a Redis server"
 
-// FieldGuard is an optional interface of Origins.
-type FieldGuard interface {
-	// Lasting reports whether a call gives deadlines to fields or writes the value of a module, although the origin that receives its key cannot have them.
-	Lasting(c *Call) bool
-}
-
-// lasting asks the FieldGuard of a call's key. The call of a script is not judged so, because replicas may have other origins.
+// lasting asks the Origins of a call's key. The call of a script is not judged so, because replicas may have other origins.
 func (s *Space) lasting(c *Call) bool {
 	if len(c.Keys) == 0 || c.DB != 0 || c.Marks&Scripted != 0 {
 		return false
 	}
-	guard, ok := s.store(&c.Keys[0]).origins.(FieldGuard)
-	return ok && guard.Lasting(c)
+	origins := s.store(&c.Keys[0]).origins
+	return origins != nil && origins.Lasting(c)
 }
 
 // Judge decides whether there is memory for a call. There are three reasons to refuse it: SetRefusing is in force for an

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"encoding/binary"
 	"errors"
 	"slices"
 	"sync"
@@ -25,7 +24,8 @@ func (m *Member) broadcast(to [20]byte, frame []byte) {
 		m.links.Send(to, peer.Broadcast, frame)
 		return
 	}
-	m.links.Queue(to, peer.Broadcast, frame)
+	copied, kept := peer.Split(frame)
+	m.links.Queue(to, peer.Broadcast, copied, kept)
 	if m.unflushed.add(to) && !m.sys.Postpone(actor.Emit, m.flushBroadcasts) {
 		m.flushBroadcasts()
 	}
@@ -83,57 +83,6 @@ func (a *memberActor) showAudience() {
 	}
 }
 
-// Publish implements node.Cluster. While a member has a release without package broadcast, a message travels in one
-// frame without a number:
-//
-//	+--------------------+=========+=========+
-//	| length of name (4) | channel | message |
-//	+--------------------+=========+=========+
-//
-// A node that is not connected misses the message, and all other nodes miss a message that is longer than peer.MaxBody.
-func (m *Member) Publish(channel, message []byte) { m.publishAs(peer.Publish, channel, message) }
-
-// publishShard implements node.Ports.PublishShard.
-func (m *Member) publishShard(channel, message []byte) {
-	m.publishAs(peer.PublishShard, channel, message)
-}
-
-func (m *Member) publishAs(kind peer.Kind, channel, message []byte) {
-	body := make([]byte, 4, 4+len(channel)+len(message))
-	binary.LittleEndian.PutUint32(body, uint32(len(channel)))
-	body = append(append(body, channel...), message...)
-	self := m.self.Load().Node
-	for _, to := range m.view.Load().Topology.Members {
-		if to.ID != self {
-			m.links.Send(to.ID, kind, body)
-		}
-	}
-}
-
-// hearPublished handles a frame of Publish or publishShard. An older release lets clients publish on any channel.
-func (m *Member) hearPublished(f peer.Frame) {
-	channel, message, ok := parsePublished(f.Body)
-	switch {
-	case !ok:
-	case f.Kind == peer.PublishShard:
-		m.Node.PublishShard(channel, message)
-	case !m.cfg.Replicated || !broadcast.OfSentinel(channel):
-		m.Node.Publish(channel, message)
-	}
-}
-
-// parsePublished returns the parts of a frame that Publish has sent. message aliases the frame.
-func parsePublished(body []byte) (channel string, message []byte, ok bool) {
-	if len(body) < 4 {
-		return "", nil, false
-	}
-	length := binary.LittleEndian.Uint32(body)
-	if body = body[4:]; uint64(length) > uint64(len(body)) {
-		return "", nil, false
-	}
-	return string(body[:length]), body[length:], true
-}
-
 // Forward implements node.Cluster.
 func (m *Member) Forward(shard int, proto int8, command []byte, waits bool, reply func(answer []byte, sent bool, err error)) (end func(how string)) {
 	v := m.view.Load()
@@ -158,7 +107,7 @@ func (m *Member) Line(shard int) node.Line {
 	return nil
 }
 
-// LineTo returns a Line to the member at an address of session.Routes.Peers.
+// LineTo implements node.Cluster.
 func (p memberPort) LineTo(peer string) node.Line { return p.links.Line(peer) }
 
 // lastLeader returns the last known leader of a shard, or nil. The shard may be one of a cluster that the node has

@@ -83,12 +83,12 @@
 // The member:
 //
 //	member.go                    Start, the ports, and the frames of other nodes
-//	ports.go                     the optional methods that package node expects
 //	actor.go                     the messages of memberActor, and its periodic work
 //	meta.go                      the meta group: applies and proposes changes of the topology
 //	publish.go                   the routes and the CLUSTER replies that clients see
 //	commands.go                  CLUSTER FAILOVER, FORGET, DRAIN, REBALANCE, FACTOR and LEVEL
 //	level.go                     which logs this release opens, and which level it announces
+//	level_floor.go               holds back a cluster below the lowest running level, and raises it
 //	processors.go                sets the number of processors
 //	health.go                    the facts for readiness and findings; other clusters in join
 //	audit.go                     the state that simulations compare

@@ -36,7 +36,13 @@ func (m *Member) BeginLeave(done func()) { m.certainly(leave{done}) }
 // can stall the log of a slow disk, and with it the writes of each group that it leads.
 func (m *Member) prepareRestart(limit time.Duration, done func()) {
 	snapshot := func() { m.logs.prepareRestart(limit, done) }
-	m.certainly(answered{func(a *memberActor) { a.handOver(snapshot) }})
+	m.certainly(answered{func(a *memberActor) {
+		if a.belowFloor() { // with a new snapshot, a node that was upgraded by mistake could not go back
+			a.handOver(done)
+			return
+		}
+		a.handOver(snapshot)
+	}})
 }
 
 // await begins some work, and blocks until that has called done.

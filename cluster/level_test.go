@@ -63,7 +63,7 @@ func TestANewerSnapshotIsNotTakenForDamaged(t *testing.T) {
 	cfg.AsAlone(1)
 	sys := actor.New(actor.Options{})
 	defer sys.Stop()
-	n := node.New(sys, cfg, node.Ports{Cores: 1, Disk: vfs.Discard, Journal: &Journal{complete: true}})
+	n := node.New(sys, cfg, node.Ports{Cores: 1, Disk: vfs.Discard, Journal: journalPort{&Journal{complete: true}}})
 	stopped, done := make(chan error, 1), make(chan error, 1)
 	state := newShardState(n, node.Whole, &downgrade.Guard{Stop: func(err error) { stopped <- err }})
 	snapshot := append(rdb.AppendAux([]byte("REDIS0015"), "duva-level", "99"), "unknown types"...)

@@ -174,8 +174,7 @@ func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
 // peerHandler is the peer.Handler of a Member.
 type peerHandler struct{ *Member }
 
-// Admit returns the reason why the links must reject a new connection from a node of this cluster, or nil to accept it.
-// connected indicates that the node already has an open connection to this one.
+// Admit implements peer.Handler.
 func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	if self := h.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil

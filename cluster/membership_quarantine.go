@@ -126,6 +126,9 @@ func (a *memberActor) hearFellow(who *peer.Identity, unproven bool, avoided []st
 // obstacle returns the reason why this node is not ready, or "". It names the quarantine if that is the likely cause.
 func (a *memberActor) obstacle(f *health.Facts) string {
 	why := a.readiness.Obstacle(f)
+	if a.belowFloor() && f.IsMember() && !f.Stopping {
+		return a.m.floorObstacle()
+	}
 	if why == "" || !a.quarantine().Active() || f.ChecksClone || f.Stopping || f.Led(groups.Meta) {
 		return why
 	}

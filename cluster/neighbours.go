@@ -36,7 +36,7 @@ func (a *memberActor) pulse(news bool) {
 			continue
 		}
 		m.links.Flush(to.Node) // if nothing has left since the last pulse
-		m.links.Queue(to.Node, peer.Pulse, p.Encode())
+		m.links.Queue(to.Node, peer.Pulse, p.Encode(), nil)
 	}
 }
 

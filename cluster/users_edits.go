@@ -348,7 +348,7 @@ func quoted(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// AdoptUsers implements nodeports.UsersOwner.
+// AdoptUsers implements node.Cluster.
 func (m *Member) AdoptUsers(users *acl.Users, done func()) {
 	m.certainly(answered{func(a *memberActor) {
 		c := configuredUsers(m.Node.Config(), users)
@@ -370,7 +370,7 @@ func (a *memberActor) showRecord() {
 	a.m.usersRecord.Store(r)
 }
 
-// UsersAfterRestart implements nodeports.UsersOwner.
+// UsersAfterRestart implements node.Cluster.
 func (m *Member) UsersAfterRestart(cfg *config.Config, own *acl.Users) (users *acl.Users, err error) {
 	r := m.usersRecord.Load()
 	if r == nil || !m.OwnsUsers() {

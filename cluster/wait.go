@@ -13,7 +13,7 @@ import (
 // WAIT and WAITAOF ask how far a client's writes have been replicated or persisted. Package node does the waiting. This
 // file tells it how many replicas have the entries, and syncs the log on its behalf.
 
-// Acknowledged implements node.Acknowledger. marks holds the log index that each shard's replicas must reach. It is nil
+// Acknowledged implements node.Cluster. marks holds the log index that each shard's replicas must reach. It is nil
 // in the first call, which sets it to the commit index of each shard that this node leads, and 0 for the others.
 func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes int)) {
 	host, view := m.logs.host.Load(), m.view.Load()

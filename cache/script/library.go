@@ -17,8 +17,8 @@ type Library struct {
 	Text      string
 	Functions []*Function // in the order in which the library registers them
 
-	// Level is the lowest level of a cluster whose nodes can load the library: 4 if it needs the name server for that, and otherwise 0.
-	Level int
+	// UsesServer reports whether the library loads only where "server" is another name for "redis".
+	UsesServer bool
 
 	program *lua.Script
 	source  *Source
@@ -127,7 +127,7 @@ func (s *Store) compile(source *Source) (*Library, error) {
 	}
 	if strings.Contains(rest, "server") {
 		if _, err := s.loader.engine.legacyEngine().load(program); err != nil {
-			library.Level = 4
+			library.UsesServer = true
 		}
 	}
 	outline := lua.Examine(rest, tableNames, true)
@@ -138,7 +138,7 @@ func (s *Store) compile(source *Source) (*Library, error) {
 		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, facts: facts}}
 		f.name, library.places[r.name] = []byte(r.name), i
 		f.Confined, f.Commands, f.reads = all.Confined, all.Commands, all.reads
-		f.Writes, f.Grows = all.Writes && r.flags&noWrites == 0, f.NeedsMemory()
+		f.Writes = all.Writes && r.flags&noWrites == 0
 		library.Functions = append(library.Functions, f)
 	}
 	return library, nil

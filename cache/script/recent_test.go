@@ -37,11 +37,11 @@ func TestCallsThroughTheNameServerAreExamined(t *testing.T) {
 	}
 }
 
-func TestALibraryThatRegistersWithTheNameServerNeedsLevel4(t *testing.T) {
+func TestALibraryKnowsWhetherItRegistersWithTheNameServer(t *testing.T) {
 	store := newServer().store
-	for name, level := range map[string]int{"server": 4, "redis": 0} {
+	for name, want := range map[string]bool{"server": true, "redis": false} {
 		library, err := store.Library([]byte("#!lua name=l\n" + name + ".register_function('f', function() return 'a server' end)"))
 		require.NoError(t, err)
-		assert.Equal(t, level, library.Level, name)
+		assert.Equal(t, want, library.UsesServer, name)
 	}
 }

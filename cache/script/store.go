@@ -24,7 +24,6 @@ type Script struct {
 	Confined bool
 	Commands []*cache.Command
 	Writes   bool // one of these commands may write
-	Grows    bool // one of them may need memory
 
 	reads   bool // all its commands are known, and none of them writes; it need not be Confined
 	flags   flags
@@ -317,11 +316,10 @@ func (s *Script) examine(table *cache.Table, calls []lua.Call, complete bool) {
 		}
 		s.Writes = s.Writes || cmd.Flags&(cache.Write|cache.MayReplicate) != 0
 		s.reads = s.reads && !s.Writes && cmd.Sub == nil
-		s.Grows = s.Grows || cmd.Flags&cache.DenyOOM != 0
 		s.Confined = s.Confined && declares(cmd, c.Arguments)
 	}
 	if !s.Confined {
-		s.Commands, s.Writes, s.Grows = nil, true, true
+		s.Commands, s.Writes = nil, true
 	}
 }
 

@@ -114,21 +114,6 @@ func (u *User) CheckIn(db int, cmd *cache.Command, args [][]byte) Refusal {
 	return worst
 }
 
-// AllowsInScript reports whether the user may run a command of a script, which may use any of some keys, and any channels. The
-// script runs in database 0.
-func (u *User) AllowsInScript(cmd *cache.Command, keys [][]byte) bool {
-	needs := anyUse
-	if cmd.Flags&cache.Write == 0 {
-		needs = reads
-	}
-	return slices.ContainsFunc(u.selectors, func(s selector) bool {
-		if !s.allowed.has(cmd.ID) || !s.allowsDatabase(0) || cmd.Flags&cache.PubSub != 0 && !s.allChannels {
-			return false
-		}
-		return s.allKeys || !slices.ContainsFunc(keys, func(key []byte) bool { return !s.allowsKey(needs, key) })
-	})
-}
-
 func (s *selector) check(c *Catalog, db int, cmd *cache.Command, args [][]byte) Refusal {
 	if s.someDatabases {
 		if at, ok := s.checkDatabases(db, c.withTraits(cmd), args); !ok {

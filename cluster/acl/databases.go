@@ -53,11 +53,6 @@ func (u *User) Databases() []string {
 	return list
 }
 
-// LimitsDatabases reports whether any of the user's selectors restricts databases.
-func (u *User) LimitsDatabases() bool {
-	return slices.ContainsFunc(u.selectors, func(s selector) bool { return s.someDatabases })
-}
-
 func (s *selector) allowsDatabase(db int) bool {
 	return !s.someDatabases || slices.Contains(s.databases, db)
 }

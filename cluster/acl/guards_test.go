@@ -11,14 +11,6 @@ import (
 	"duva/cluster/acl"
 )
 
-func TestAScriptThatPublishesNeedsAllChannels(t *testing.T) {
-	for channels, want := range map[string]bool{"&news": false, "allchannels": true} {
-		users, err := newUsers().Set("ann", "on", "+@all", "~*", channels)
-		require.NoError(t, err)
-		assert.Equal(t, want, users.Get("ann").AllowsInScript(catalog.Table.Lookup([]byte("publish")), nil), channels)
-	}
-}
-
 func TestANewUserDoesNotInheritTheClientsOfItsNamesake(t *testing.T) {
 	before, err := newUsers().Set("ann", "on")
 	require.NoError(t, err)

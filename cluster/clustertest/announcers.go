@@ -207,7 +207,7 @@ func (a *announcers) missing() string {
 	for _, l := range a.listeners {
 		for _, m := range a.sent[l.due:] {
 			name := fmt.Sprint(m.series, m.number)
-			if l.open && !m.olderLevel && a.places[name] > 0 && !slices.Contains(l.heard, name) {
+			if l.open && a.places[name] > 0 && !slices.Contains(l.heard, name) {
 				return fmt.Sprintf("a subscriber at %s is still connected, and lacks message %q", l.at.name, name)
 			}
 		}

@@ -57,6 +57,8 @@ type line struct {
 	refusal string // the first of them that is an error
 
 	orphan func(reply string) // receives the reply if no client owns the connection: see World.order and links.Forward
+
+	impatient *links // of the node that awaits the reply to a forwarded command, and may abandon it
 }
 
 func (w *World) newClient(name string, s script) *client {

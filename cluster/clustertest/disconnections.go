@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/level"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -50,7 +49,6 @@ type sentMessage struct {
 	series, number int
 	at             time.Duration
 	writes         bool       // the message is an effect of a write, as opposed to a plain PUBLISH
-	olderLevel     bool       // sent at an older feature level, which may drop it after a timeout
 	joining        *process   // the sender, if it was not a member yet and so had no receivers
 	ran            bool       // the message is plain, or its write ran; may only be known at the end
 	heardAt        []*process // the processes whose subscribers received it
@@ -180,9 +178,6 @@ func (w *World) newDisconnections() disconnections {
 	return disconnections{w: w, heard: map[seriesAt]int{}, heardOlder: map[*process]bool{}}
 }
 
-// hasOlderLevel reports whether s still believes that the cluster is below the newest feature level.
-func (s *server) hasOlderLevel() bool { return s.member.Audit().Topology.Level < level.Newest }
-
 // runsAfter returns the time at which the server can react to an event at time t. That is t, or the end of the server's
 // last pause if that is later and the pause began no more than closeTime after t.
 func (s *server) runsAfter(t time.Duration) time.Duration {
@@ -194,7 +189,7 @@ func (s *server) runsAfter(t time.Duration) time.Duration {
 
 // noteSent records that a client has sent a message to s.
 func (d *disconnections) noteSent(s *server, series, number int, writes bool) *sentMessage {
-	m := &sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes, olderLevel: s.hasOlderLevel()}
+	m := &sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes}
 	m.ran = !writes
 	if s.member.Audit().Topology.Member(s.member.Self().Node) == nil {
 		m.joining = s.process
@@ -220,8 +215,6 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 func (d *disconnections) judge(s *server) {
 	switch here := s.process; {
 	case !s.up || s.stopping() || s.dying != nil || s.dismissed:
-	case s.hasOlderLevel():
-		d.w.sometimes("subscriber disconnected: older level")
 	case here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime:
 		// A new process cannot tell which earlier messages its clients received from the previous process.
 		d.w.sometimes("subscriber disconnected: the first link to an older process skips its messages")
@@ -272,8 +265,6 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 			why = "a link was down for longer than a message is kept"
 		case !m.writes && m.joining != nil && here.greeted[m.joining]-m.at >= repeatTime:
 			why = "a node took longer to join than a message is kept"
-		case m.writes && m.olderLevel:
-			why = "a message is of an older level"
 		// A node cannot detect that a plain message was lost, so only the messages of writes are an excuse.
 		case m.writes && !logged && (m.at <= d.w.lastDeath || removal || gaveUp):
 			why = "a message may be gone with a node"

@@ -9,8 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
-	"duva/cluster/node/nodetest"
-	"duva/cluster/topology"
 )
 
 // packLibrary has a function that changes lists in a way that depends on random numbers, the order of a table and the time.
@@ -77,17 +75,5 @@ func TestScenarioServersDieWhileAFunctionRuns(t *testing.T) {
 		}
 		w.servers[2].start()
 		assert.Contains(t, w.talk(w.servers[2]).do("FUNCTION", "LIST"), "pack")
-	})
-}
-
-func TestScenarioOldServersKnowNoLibraries(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20})
-		for _, s := range w.servers {
-			s.level = topology.LibrariesLevel - 1
-			s.start()
-		}
-		w.until(restWithin, w.unrest)
-		require.Equal(t, "-ERR FUNCTION|LOAD needs level 3, the cluster has 2", w.talk(w.leaderOf(0)).do("FUNCTION", "LOAD", increment(1)))
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/level"
 	"duva/cluster/node/nodetest"
 )
 
@@ -117,21 +116,4 @@ func TestScenarioOnlyTheLastMomentsBeforeAPowerCutMayBeLost(t *testing.T) { // c
 			})
 		})
 	}
-}
-
-// During an upgrade no node stores a history, so nobody can confirm the entries of one that has missed an election.
-func TestScenarioAnUnknownHistorySetsNothingAside(t *testing.T) { // cluster:I21
-	simtest.Slow(t)
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
-		w := newWorld(bare, shortLogs())
-		for _, s := range w.servers {
-			s.level = level.Histories - 1
-			s.start()
-		}
-		w.until(restWithin, w.unrest)
-		laggard := w.leaveBehind(t)
-		laggard.start()
-		w.settle()
-		assert.Empty(t, laggard.asideFiles(""))
-	})
 }

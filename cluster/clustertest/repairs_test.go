@@ -187,29 +187,27 @@ func TestScenarioOfTwoReplicasNeitherIsOverwritten(t *testing.T) {
 
 func TestScenarioOnlyReplicasOfOneReleaseAreCompared(t *testing.T) {
 	simtest.Slow(t)
-	for _, first := range []int{level.Repairs - 1, level.Newest} {
-		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-			p := threeAsOne
-			p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 1<<18, 1<<24
-			w := newWorld(bare, p)
-			w.corruption.period = time.Second
-			for _, s := range w.servers {
-				s.level = first
-				s.start()
-			}
-			w.until(restWithin, w.unrest)
-			leader, followers := w.roles()
-			upgraded := followers[0]
-			upgraded.crash(false)
-			upgraded.level++
-			upgraded.start()
-			w.until(restWithin, w.unrest)
-			w.spoil(t, upgraded)
-			w.corruption.expected = nil
-			w.pass(5 * time.Second)
-			assert.Equal(t, first >= level.Repairs, leader.repairs().Digests > 0)
-		})
-	}
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		p := threeAsOne
+		p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 1<<18, 1<<24
+		w := newWorld(bare, p)
+		w.corruption.period = time.Second
+		for _, s := range w.servers {
+			s.level = level.Floor
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		leader, followers := w.roles()
+		upgraded := followers[0]
+		upgraded.crash(false)
+		upgraded.level++
+		upgraded.start()
+		w.until(restWithin, w.unrest)
+		w.spoil(t, upgraded)
+		w.corruption.expected = nil
+		w.pass(5 * time.Second)
+		assert.Positive(t, leader.repairs().Digests)
+	})
 }
 
 func TestScenarioLongDigestsAgreeWhileTheKeysChange(t *testing.T) {

@@ -228,18 +228,15 @@ func TestCommandsNearTheLimitOfAnEntry(t *testing.T) {
 	simtest.Slow(t)
 	value := strings.Repeat("v", cache.MaxReplicated)
 	overhead := len(resp.AppendCommandString(nil, "SET", "k", value[:cache.MaxReplicated-100])) - (cache.MaxReplicated - 100)
-	for level, replies := range map[int]map[int]string{0: {0: "+OK", 1: "-ERR command of"}, 3: {0: "-ERR command of"}} {
-		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-			w := newWorld(bare, Plan{Servers: 1, Shards: 1, Factor: 1, Segment: 1 << 20, Snapshot: 1 << 30})
-			w.servers[0].level = level
-			w.servers[0].start()
-			w.until(restWithin, w.unrest)
-			for _, beyond := range slices.Sorted(maps.Keys(replies)) {
-				want := replies[beyond]
-				assert.Contains(t, w.talk(w.servers[0]).do("SET", "k", value[:cache.MaxReplicated-overhead+beyond]), want, "%d bytes beyond the limit", beyond)
-			}
-		})
-	}
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 1, Shards: 1, Factor: 1, Segment: 1 << 20, Snapshot: 1 << 30})
+		w.servers[0].start()
+		w.until(restWithin, w.unrest)
+		for beyond, want := range []string{"+OK", "-ERR command of"} {
+			reply := w.talk(w.servers[0]).do("SET", "k", value[:cache.MaxReplicated-overhead+beyond])
+			assert.Contains(t, reply, want, "%d bytes beyond the limit", beyond)
+		}
+	})
 }
 
 func TestAValueLongerThanAnEntryIsTakenOver(t *testing.T) {

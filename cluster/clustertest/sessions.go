@@ -98,10 +98,10 @@ func (e *sessions) received(l *sessionListener, r nodetest.Reply) {
 }
 
 // missing describes a connected listener that has missed an event, or returns "". It skips replicated clusters, where a
-// node without a replica publishes no events, and clusters in which a server runs an older release.
+// node without a replica publishes no events.
 func (e *sessions) missing() string {
 	for _, s := range e.w.servers {
-		if s.level != 0 || s.member.Node.Replicated() {
+		if s.member.Node.Replicated() {
 			return ""
 		}
 	}

@@ -217,8 +217,9 @@ func TestScenarioAStartDisconnectsOnlyTheListenersThatMissAnEvent(t *testing.T) 
 }
 
 func TestScenarioARestartPublishesNoEventOfTheHomeAgain(t *testing.T) { // conv:P4
-	runAtLevel(t, level.HomeEvents-1, homeOnThreeOfFour, func(t *testing.T, w *World) {
+	runAtLevel(t, level.Floor, homeOnThreeOfFour, func(t *testing.T, w *World) {
 		w.talk(w.servers[0]).pipe("SET job v", "DEL job")
+		w.settle() // a new process would adopt the position of a peer that has yet to apply these
 		for _, s := range w.servers {
 			s.upgrade()
 			early := w.listen(s, "__keyspace@0__:*")

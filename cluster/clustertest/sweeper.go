@@ -89,10 +89,7 @@ func (c *sweeper) draw() (request []byte, commands int) {
 	for _, key := range keys {
 		request = resp.AppendCommandString(request, "SET", key, "1")
 	}
-	scripts := []string{sweepByScan, sweepByKeys, sweepByValue}
-	if !c.w.Plan.Upgrades { // below level.SingleSweeps, the script runs once per shard
-		scripts = append(scripts, sweepAllOrNone)
-	}
+	scripts := []string{sweepByScan, sweepByKeys, sweepByValue, sweepAllOrNone}
 	script := scripts[c.w.Rand.IntN(len(scripts))]
 	request = resp.AppendCommandString(request, "EVAL", script, "0", prefix+":*", strconv.Itoa(sweptKeys))
 	for _, key := range keys {

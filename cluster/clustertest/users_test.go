@@ -12,7 +12,6 @@ import (
 
 	"duva/cluster/acl"
 	"duva/cluster/node/nodetest"
-	"duva/cluster/topology"
 )
 
 // login connects to a server and returns the reply to AUTH.
@@ -159,21 +158,6 @@ func TestScenarioAUserComesBeforeTheCluster(t *testing.T) {
 		require.Equal(t, "+OK", c.do("ACL", "SETUSER", "app", "on", ">secret"))
 		w.pass(100 * time.Millisecond)
 		require.Equal(t, "+OK", w.login(second, "app", "secret"))
-	})
-}
-
-// Before the last server is upgraded, the cluster refuses users, because that server would not know them.
-func TestScenarioOldServersKnowNoUsers(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20})
-		for _, s := range w.servers {
-			s.level = topology.UsersLevel - 1
-			s.start()
-		}
-		w.until(restWithin, w.unrest)
-		for _, s := range w.servers {
-			require.Equal(t, "-ERR users need level 2, and the cluster has level 1: upgrade all nodes, then send CLUSTER LEVEL 2", w.talk(s).do("ACL", "SETUSER", "app"))
-		}
 	})
 }
 

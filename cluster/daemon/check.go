@@ -87,6 +87,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, netio.Check(cfg, machine.Memory()))
 	noteRunningChanges(cfg, netio.AskRunning(cfg, "INFO", "everything"))
 	if cfg.Member() {
+		cluster.CheckFloor(cfg, disk)
 		cluster.NotePairs(cfg, disk)
 		netio.NotePolicies(cfg)
 	}

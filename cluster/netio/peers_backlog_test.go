@@ -39,7 +39,7 @@ func TestMessagesForAStalledNodeAreDiscardedOnlyWhenMemoryRunsOut(t *testing.T) 
 			o, _ := blockedOutlet(t, tt.exhausted, tt.inFlight)
 			o.backdate(tt.blocked)
 			for _, length := range tt.queued {
-				o.add(tt.kind, make([]byte, length))
+				o.add(tt.kind, nil, make([]byte, length))
 			}
 			c, open := o.state()
 			assert.Equal(t, !tt.discards, open)
@@ -86,7 +86,7 @@ func TestDiscardingMessagesClosesTheConnection(t *testing.T) {
 
 	body := make([]byte, 1<<20)
 	for range 48 { // more than the sockets hold
-		a.Queue(b.id, peer.RaftData, body)
+		a.Queue(b.id, peer.RaftData, nil, body)
 	}
 	a.Flush(b.id)
 	require.Eventually(t, func() bool {
@@ -112,7 +112,7 @@ func blockedOutlet(t *testing.T, exhausted bool, length int) (*outlet, net.Conn)
 	o := &outlet{link: &link{peers: p}, limit: dataBytes, open: true, abort: func() {}}
 	body := make([]byte, length)
 	for range 8 {
-		o.add(peer.RaftData, body)
+		o.add(peer.RaftData, nil, body)
 	}
 	local, remote := net.Pipe()
 	ended := make(chan error)
@@ -136,7 +136,7 @@ func (o *outlet) backdate(by time.Duration) {
 // survivesBurst queues more than harmlessBacklog, and reports whether the connection stays open.
 func (o *outlet) survivesBurst() bool {
 	for range harmlessBacklog>>20 + 1 {
-		o.add(peer.Broadcast, make([]byte, 1<<20))
+		o.add(peer.Broadcast, nil, make([]byte, 1<<20))
 	}
 	_, open := o.state()
 	return open

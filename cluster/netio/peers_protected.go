@@ -30,7 +30,7 @@ func hostOf(a net.Addr) netip.Addr { return a.(*net.TCPAddr).AddrPort().Addr().U
 
 // allows reports whether protected mode permits a connection between two IP addresses, with who at the remote end.
 func (p *Peers) allows(local, remote netip.Addr, who *peer.Identity) bool {
-	if remote.IsLoopback() || !peer.DoorOf(p.handler).Confined {
+	if remote.IsLoopback() || !p.handler.Door().Confined {
 		return true
 	}
 	// Nodes that listen on all interfaces reach each other at the host's own address. A proxy on this host has that
@@ -59,7 +59,7 @@ func (p *Peers) sameHost(own, other string) bool {
 // AllowsPacket reports whether protected mode permits a gossip packet from an IP address. Packets don't announce a
 // host, so any address but a loopback address must belong to a node that this one talks to.
 func (p *Peers) AllowsPacket(from netip.Addr) bool {
-	if from.IsLoopback() || !peer.DoorOf(p.handler).Confined {
+	if from.IsLoopback() || !p.handler.Door().Confined {
 		return true
 	}
 	p.mu.Lock()

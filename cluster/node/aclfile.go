@@ -11,7 +11,6 @@ import (
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/cluster/internal/command/rename"
-	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
@@ -200,8 +199,8 @@ func aclLoad(a *nodeActor, c *Client, call *cache.Call) {
 
 // adoptUsers tells the cluster, if there is one, which users the aclfile has, and then calls done.
 func (n *Node) adoptUsers(users *acl.Users, done func()) {
-	if cluster, ok := n.ports.Cluster.(nodeports.UsersOwner[*config.Config, *acl.Users]); ok {
-		cluster.AdoptUsers(users, done)
+	if n.Clustered() {
+		n.ports.Cluster.AdoptUsers(users, done)
 		return
 	}
 	done()

@@ -18,6 +18,7 @@ import (
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"
+	"duva/resp"
 )
 
 // writesBehind are settings for a world with a simulated database that receives writes later.
@@ -170,13 +171,32 @@ func TestARefusedValueDoesNotReturn(t *testing.T) { // origin:O9
 	})
 }
 
-// A database has no lists. It must not receive an empty value instead. At level 4 replicas cannot refuse a RENAME.
+// repeatAtLevel4 appends a shard's last entry again, as an entry of level 4 with another command.
+func (c *fakeCluster) repeatAtLevel4(shard int, command, instead string) {
+	encode := func(text string) string { return string(resp.AppendCommandString(nil, words(text)...)) }
+	log := c.shards[shard].entries
+	entry := []byte(strings.NewReplacer(encode(fmt.Sprint("level ", node.Level)), encode("level 4"),
+		encode(command), encode(instead)).Replace(string(log[len(log)-1].Data)))
+	entry[8]++ // its id
+	c.self.Tell(func() { c.propose(shard, 1, entry) })
+}
+
+// A database has no lists. It must not receive an empty value instead. A RENAME in an entry of level 4 is not refused.
 func TestAValueThatTheOriginCannotHaveIsSetAside(t *testing.T) { // origin:O9
-	nodetest.Run(t, nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 10, Node: clusterOnLevel(4)}, func(t *testing.T, w *nodetest.World) {
+	var c *fakeCluster
+	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		c = newFakeCluster(sys, cfg, ports, node.New)
+		c.late = 40 * time.Millisecond
+		return c.node
+	}
+	o := nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 10, Node: start}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		waitForLog(w)
 		d := w.Direct()
 		assert.Contains(t, d.Do("RPUSH", "{a}row:list", "x").String(), "-ORIGIN refused")
-		assert.Equal(t, ":1 +OK", inOnePipeline(w, "RPUSH {a} x; RENAME {a} {a}row:list"))
+		d.Do("RPUSH", "{a}", "x")
+		c.repeatAtLevel4(int(c.node.Layout().Key([]byte("{a}")).Shard), "RPUSH {a} x", "RENAME {a} {a}row:list")
+		w.RunFor(time.Second)
 		assert.Equal(t, "OK", d.Text("SET", "row:a", "1"))
 		assert.EqualValues(t, 1, d.Do("ORIGIN", "WAIT", "60000").Int)
 		assert.Equal(t, map[string]string{"row:a": "1"}, w.Origin.Values)

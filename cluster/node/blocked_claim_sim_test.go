@@ -7,14 +7,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 )
 
 // A client that waits in XREADGROUP CLAIM gets an entry when it has been pending for long enough, or when it is released.
 func TestWaitingConsumersClaimEntries(t *testing.T) {
 	modes := maps.Clone(steadyLogs)
-	modes["in a cluster"] = clusterOnLevel(node.Level)
+	modes["in a cluster"] = inCluster
 	for name, start := range modes {
 		t.Run(name, func(t *testing.T) {
 			nodetest.Run(t, nodetest.Options{Part: 10, Node: start}, claimEntries)

@@ -9,6 +9,7 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/commit"
 	"duva/cluster/internal/commit/entry"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -38,6 +39,12 @@ type Cluster interface {
 	// Copies returns the number of other nodes that surely have every acknowledged write of this node's clients on disk.
 	Copies() int
 
+	// Acknowledged counts the other nodes that have the writes which this node had acknowledged at one instant, as far
+	// as they hold the shards of these writes. While a replica lacks one, the count is that of the shard with the
+	// fewest copies. The first call has no marks and sets the instant; later calls pass the marks that done has
+	// received. done is called once, perhaps in a turn of another actor.
+	Acknowledged(marks []uint64, done func(marks []uint64, nodes int))
+
 	// Run executes a CLUSTER subcommand, FAILOVER, REPLICAOF, ROLE or SENTINEL in a turn of the node actor. later postpones the
 	// reply: the function that it returns may be called from any goroutine, once.
 	Run(call *cache.Call, later func() (reply func(write func(*resp.Reply))))
@@ -47,7 +54,15 @@ type Cluster interface {
 	// this node has the new users. Both functions may be called in a turn of any actor.
 	ChangeUsers(change func(*acl.Users) (*acl.Users, error), done func(error))
 
-	// ChangeLibraries does the same for the libraries of functions. Change gets those of Node.Libraries.
+	// UsersAfterRestart returns the users that this node would have after a restart with cfg, which defines own. Any
+	// goroutine may call it.
+	UsersAfterRestart(cfg *config.Config, own *acl.Users) (*acl.Users, error)
+
+	// AdoptUsers records that the aclfile now has these users, after ACL LOAD or ACL SAVE. The next startup then does
+	// not mistake them for an edit. Any goroutine may call it, and done is called from any actor.
+	AdoptUsers(users *acl.Users, done func())
+
+	// ChangeLibraries is like ChangeUsers, for the libraries of functions. Change gets those of Node.Libraries.
 	ChangeLibraries(change func(*script.Libraries) (*script.Libraries, error), done func(error))
 
 	// OwnsDefault reports whether the cluster has a user "default", so that requirepass has no effect. It may be called from
@@ -60,9 +75,17 @@ type Cluster interface {
 	// Line returns a connection to the leader of a shard for one client, or nil if no leader is known: see peer.Links.Line.
 	Line(shard int) Line
 
-	// Publish sends a message to the subscribers on all other nodes, which may miss it. channel and message are valid
-	// during the call only.
-	Publish(channel, message []byte)
+	// LineTo returns a connection to the member at an address of session.Routes.Peers.
+	LineTo(peer string) Line
+
+	// Rewrite starts to replace this node's logs with snapshots. It returns false if earlier ones are still being
+	// written. Rewriting reports whether any snapshots are in progress, and whether the latest one failed.
+	Rewrite() bool
+	Rewriting() (running, failed bool)
+
+	// SyncTime returns the total time spent syncing the log since startup.
+	SyncTime() time.Duration
+	LogSyncer
 
 	// Info returns the fields of INFO and /metrics that the member knows, as pairs of name and value. section is
 	// "replication", "cluster" or "origin".
@@ -82,6 +105,8 @@ type Cluster interface {
 // Line is a peer.Line.
 type Line interface {
 	Forward(proto int8, commands []byte, n int, reply func(answer []byte, sent bool, err error))
+	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
+	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
 	Close()
 }
 

@@ -41,8 +41,6 @@ type fakeCluster struct {
 	late time.Duration // the longest delay of routes after a change of a leader; 0: there are no routes
 	full bool          // the disk is full
 
-	level int // of the routes; 0: level 3
-
 	forwarded []string // commands for other nodes
 	answers   []string // of these nodes; none: the connection is lost when a command has been sent
 }
@@ -106,10 +104,8 @@ func (c *fakeCluster) lead(shard int, leads bool) {
 		return
 	}
 	c.after(c.late, func() {
-		to := &session.Routes{Member: true, Level: max(c.level, 3), Shards: make([]session.Route, len(c.shards))}
-		if to.Level >= 4 {
-			to.Databases = c.node.Layout().Databases
-		}
+		to := &session.Routes{Member: true, Level: node.Level, Shards: make([]session.Route, len(c.shards))}
+		to.Databases = c.node.Layout().Databases
 		for i, s := range c.shards {
 			to.Shards[i] = session.Route{Led: s.leads, Held: true}
 		}
@@ -227,9 +223,30 @@ func (l fakeLine) Forward(proto int8, commands []byte, _ int, reply func([]byte,
 	l.fakeCluster.Forward(0, proto, commands, false, reply)
 }
 
+func (l fakeLine) Send(proto int8, commands []byte, n int, received func([]byte, bool, error)) {
+	l.Forward(proto, commands, n, received)
+}
+
+// Receive fails, because Send has passed on the whole answer.
+func (fakeLine) Receive(_ []byte, received func([]byte, bool, error)) {
+	received(nil, true, io.ErrUnexpectedEOF)
+}
+
 func (fakeLine) Close() {}
 
-func (c *fakeCluster) Publish(_, _ []byte) {}
+func (c *fakeCluster) LineTo(string) node.Line            { return fakeLine{c} }
+func (*fakeCluster) Rewrite() bool                        { return true }
+func (*fakeCluster) Rewriting() (running, failed bool)    { return false, false }
+func (*fakeCluster) LogLags() bool                        { return false }
+func (*fakeCluster) SyncTime() time.Duration              { return 0 }
+func (*fakeCluster) SyncLog(done func(bool))              { done(true) }
+func (*fakeCluster) AdoptUsers(_ *acl.Users, done func()) { done() }
+
+func (*fakeCluster) Acknowledged(marks []uint64, done func([]uint64, int)) { done(marks, 0) }
+
+func (*fakeCluster) UsersAfterRestart(_ *config.Config, own *acl.Users) (*acl.Users, error) {
+	return own, nil
+}
 
 func (c *fakeCluster) Info(string) [][2]string { return nil }
 

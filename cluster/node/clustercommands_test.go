@@ -15,7 +15,7 @@ import (
 )
 
 // echoCluster replies to each command with its arguments, after the turn in which it got the command.
-type echoCluster struct{ Cluster }
+type echoCluster struct{ noPeers }
 
 func (echoCluster) Run(call *cache.Call, later func() func(func(*resp.Reply))) {
 	text := strings.Join(sliceutil.Strings(call.Args), " ")

@@ -6,7 +6,6 @@ import (
 	"duva/cache/script"
 	"duva/cluster/internal/feed"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -73,13 +72,13 @@ func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
 		if !missingFrom(before, l) {
 			continue
 		}
-		if l.Level > level.Libraries {
+		if l.UsesServer {
 			f.Use(feed.ServerAPI)
 		}
 		commands = resp.AppendCommandString(commands, "FUNCTION", "LOAD", "REPLACE", l.Text)
 	}
 	f.Append(commands)
-	if !slices.ContainsFunc(after.All(), func(l *script.Library) bool { return l.Level > level.Libraries }) {
+	if !slices.ContainsFunc(after.All(), func(l *script.Library) bool { return l.UsesServer }) {
 		f.Forget(feed.ServerAPI)
 	}
 }

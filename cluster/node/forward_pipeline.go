@@ -9,17 +9,6 @@ import (
 	"duva/resp"
 )
 
-// pipelinedLine is a Line (a connection for forwarding commands to another node) that can carry a pipeline and read its
-// replies on demand. Both methods call received exactly once, on any goroutine, with a piece of bounded size that may
-// end in the middle of a reply. sent has the same meaning as in Line.Forward.
-type pipelinedLine interface {
-	Line
-	// Send sends commands, which will produce n replies. It reuses the commands buffer for the first piece.
-	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
-	// Receive appends the next piece to buffer.
-	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
-}
-
 // answerPieceBytes is the size of each buffer for a long answer. It is slightly more than a Line reads at a time.
 const answerPieceBytes = 72 << 10
 
@@ -28,7 +17,6 @@ const answerPieceBytes = 72 << 10
 // scripts and slow subscribers.
 func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies int,
 	reply func(answer *pieces.Replies, sent bool, err error)) {
-	pipe, piped := line.(pipelinedLine)
 	answer := new(struct {
 		pieces.Replies
 		counted int64
@@ -36,11 +24,11 @@ func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies i
 	var received func(piece []byte, sent bool, err error)
 	received = func(piece []byte, sent bool, err error) {
 		answer.Add(piece)
-		if piped && err == nil && answer.Complete() < replies {
+		if err == nil && answer.Complete() < replies {
 			answer.counted += answerPieceBytes
 			all := n.memory.forwarded.Add(answerPieceBytes)
 			n.watchInboxes(all-answerPieceBytes, all)
-			pipe.Receive(make([]byte, 0, answerPieceBytes), received)
+			line.Receive(make([]byte, 0, answerPieceBytes), received)
 			return
 		}
 		reply(&answer.Replies, sent, err)
@@ -48,11 +36,7 @@ func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies i
 			n.memory.forwarded.Add(-answer.counted)
 		}
 	}
-	if piped {
-		pipe.Send(proto, commands, replies, received)
-	} else {
-		line.Forward(proto, commands, replies, received)
-	}
+	line.Send(proto, commands, replies, received)
 }
 
 // forwarder sends a pipeline's commands to the node that leads their shards, and brings back the replies. Forwarding
@@ -64,7 +48,7 @@ func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies i
 type forwarder struct {
 	client *Client
 	leg    *session.Leg
-	pipe   pipelinedLine // nil if no leader is known
+	pipe   Line          // nil if no leader is known
 	asked  time.Duration // when the last piece was requested
 	sent   bool
 	err    error // the reason why no more pieces will arrive
@@ -77,7 +61,7 @@ func (c *Client) startForwarders(w *work) {
 	for i, leg := range legs[begun:] {
 		to := &w.forwarders[begun+i]
 		*to = forwarder{client: c, leg: leg, asked: c.node.sys.Elapsed()}
-		to.pipe, _ = c.node.ports.Cluster.Line(leg.Shard()).(pipelinedLine)
+		to.pipe = c.node.ports.Cluster.Line(leg.Shard())
 		if to.pipe == nil {
 			to.err = errNobody
 			continue

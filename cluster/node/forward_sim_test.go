@@ -29,6 +29,7 @@ func forwarding(t *testing.T, f func(t *testing.T, w *nodetest.World, c *fakeClu
 
 const (
 	moved  = "-MOVED 3300 10.0.0.3:7000\r\n"
+	broken = "-MOVED the pipeline must continue at the next leader\r\n" // replaces moved in a pipeline
 	queued = "+OK\r\n+QUEUED\r\n"
 	refuse = "+OK\r\n" + moved + "-EXECABORT Transaction discarded because of previous errors.\r\n"
 )
@@ -41,7 +42,7 @@ func TestForwardedCommandsAreRepeated(t *testing.T) {
 			answers  []string
 			want     string
 		}{
-			{"SET b 1", []string{moved, moved, "+OK\r\n"}, "+OK"},
+			{"SET b 1", []string{broken, moved, "+OK\r\n"}, "+OK"},
 			{"BLPOP b 0", []string{moved, moved, "*2\r\n$1\r\nb\r\n$1\r\nx\r\n"}, `["b" "x"]`},
 			{"MULTI;INCR b;EXEC", []string{refuse, refuse, queued + "*1\r\n:1\r\n"}, "+OK +QUEUED [:1]"},
 			{"WATCH b;UNWATCH", []string{moved, "+OK\r\n"}, "+OK +OK"},
@@ -81,6 +82,9 @@ func TestForwardedCommandsAreNotRepeatedForever(t *testing.T) {
 			c.answers = strings.SplitAfter(strings.Repeat(answer+"|", 1000), "|")
 			for i := range c.answers {
 				c.answers[i] = strings.TrimSuffix(c.answers[i], "|")
+			}
+			if command == "SET b 1" {
+				c.answers[0] = broken
 			}
 			began := w.Elapsed()
 			assert.Contains(t, w.Pipeline(all...).Wait()[len(all)-1], "-CLUSTERDOWN ", command)

@@ -21,6 +21,10 @@ type fakeJournal struct{ *fakeCluster }
 func (fakeJournal) Complete() bool           { return true }
 func (fakeJournal) Filled()                  {}
 func (fakeJournal) Rewrite() bool            { return true }
+func (fakeJournal) Void() error              { return nil }
+func (fakeJournal) Retire() bool             { return true }
+func (fakeJournal) End(done func())          { done() }
+func (fakeJournal) Delete() error            { return nil }
 func (fakeJournal) Facts() node.JournalFacts { return node.JournalFacts{} }
 
 func withSlowLog(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {

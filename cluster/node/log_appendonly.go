@@ -7,7 +7,6 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/commit"
-	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/session"
 	"duva/cluster/waiting"
@@ -42,7 +41,6 @@ const appendOnlyFailed = "CONFIG SET failed (possibly related to argument 'appen
 // refusesAppendOnly returns an error if appendonly cannot be changed now. The error suggests what to do instead.
 func (a *nodeActor) refusesAppendOnly(begin bool) error {
 	var reason string
-	_, ends := a.node.ports.Journal.(nodeports.EndingJournal)
 	switch n := a.node; {
 	case n.Clustered():
 		reason = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
@@ -50,7 +48,7 @@ func (a *nodeActor) refusesAppendOnly(begin bool) error {
 		reason = "an earlier command is still ending the log: try again when it has replied"
 	case !begin && a.logStart.incomplete:
 		reason = "the log has just begun: try again when INFO shows aof_rewrite_in_progress:0"
-	case !begin && (!ends || len(n.ports.Origins) > 0):
+	case !begin && (n.ports.Journal == nil || len(n.ports.Origins) > 0):
 		reason = "a server with origins ends its log only at a start: run SAVE and SHUTDOWN, move " +
 			datadir.LogFiles() + " away, and start the server with --appendonly no"
 	case n.journal == nil:
@@ -142,14 +140,14 @@ func dropSlices(b *cache.Batch) {
 // logEnd is one execution of these steps.
 type logEnd struct {
 	*nodeActor
-	log   nodeports.EndingJournal
+	log   Journal
 	reply func(error)
 }
 
 // endLog starts the steps above, and calls reply with the result.
 func (a *nodeActor) endLog(reply func(error)) {
 	a.logStart.ending = true
-	e := &logEnd{a, a.node.ports.Journal.(nodeports.EndingJournal), reply}
+	e := &logEnd{a, a.node.ports.Journal, reply}
 	a.saveSoon(func(err error) {
 		if err != nil {
 			e.keep(err)

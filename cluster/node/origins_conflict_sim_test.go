@@ -69,7 +69,7 @@ func TestAWriteGivesUpALoadForWhichTheDiskHasNoRoom(t *testing.T) {
 	var c *fakeCluster
 	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
 		c = newFakeCluster(sys, cfg, ports, node.New)
-		c.late, c.level = time.Millisecond, node.Level
+		c.late = time.Millisecond
 		return c.node
 	}
 	options := nodetest.Options{Seeds: 1, Node: start, Settings: withWrites("ttl 1h timeout 2s")}

@@ -15,7 +15,7 @@ func (n *Node) failsRedissonProbe(args [][]byte) bool {
 		return false
 	}
 	routes := n.shared.Routes()
-	if routes == nil || routes.Level == 0 { // the node does not know its cluster yet
+	if routes == nil || !routes.KnowsCluster() {
 		return true
 	}
 	return routes.Level >= level.PlainRedisson && !n.shared.Spreads(routes)

@@ -42,7 +42,7 @@ func TestSubscriptionsAreNotForwarded(t *testing.T) {
 	nodetest.Run(t, nodetest.Options{Settings: append([]string{"--redirect", "forward"}, twelve...), Seeds: 1}, func(t *testing.T, w *nodetest.World) {
 		w.Node.SetRoutes(routes(there))
 		c := connect(t, w)
-		assert.Equal(t, "-MOVED 3300 10.0.0.2:7000\r\n", c.do("SSUBSCRIBE b\r\n"))
+		assert.Equal(t, "*3\r\n$10\r\nssubscribe\r\n$1\r\nb\r\n:1\r\n", c.do("SSUBSCRIBE b\r\n"))
 		assert.Equal(t, "*3\r\n$12\r\nsunsubscribe\r\n$1\r\nb\r\n:0\r\n", c.do("SUNSUBSCRIBE b\r\n"))
 	})
 }

@@ -197,6 +197,12 @@ func (closedJournal) Complete() bool                   { return true }
 func (closedJournal) Filled()                          {}
 func (closedJournal) Rewrite() bool                    { return false }
 func (closedJournal) Facts() JournalFacts              { return JournalFacts{} }
+func (closedJournal) SyncLog(done func(synced bool))   { done(false) }
+func (closedJournal) LogLags() bool                    { return false }
+func (closedJournal) Void() error                      { return errOffline }
+func (closedJournal) Retire() bool                     { return true }
+func (closedJournal) End(done func())                  { done() }
+func (closedJournal) Delete() error                    { return errOffline }
 
 // noPeers is the Cluster and the Submitter of an Offline. It refuses every request.
 type noPeers struct{}
@@ -210,7 +216,13 @@ func (noPeers) Time(now time.Time, _ time.Duration) time.Time { return now }
 func (noPeers) Copies() int                                   { return 0 }
 func (noPeers) OwnsDefault() bool                             { return false }
 func (noPeers) Line(int) Line                                 { return nil }
-func (noPeers) Publish(_, _ []byte)                           {}
+func (noPeers) LineTo(string) Line                            { return nil }
+func (noPeers) Rewrite() bool                                 { return false }
+func (noPeers) Rewriting() (running, failed bool)             { return false, false }
+func (noPeers) LogLags() bool                                 { return false }
+func (noPeers) SyncTime() time.Duration                       { return 0 }
+func (noPeers) SyncLog(done func(synced bool))                { done(false) }
+func (noPeers) AdoptUsers(_ *acl.Users, done func())          { done() }
 func (noPeers) Info(string) [][2]string                       { return nil }
 func (noPeers) Facts() *findings.Cluster                      { return new(findings.Cluster) }
 func (noPeers) Memory() int64                                 { return 0 }
@@ -219,6 +231,12 @@ func (noPeers) Submit(uint64, []byte, bool) (uint64, bool)    { return 0, false 
 func (noPeers) Append(_, _ uint64, _ []byte) bool             { return false }
 func (noPeers) Decline([20]byte, uint64, End)                 {}
 func (noPeers) Committed() uint64                             { return 0 }
+
+func (noPeers) Acknowledged(marks []uint64, done func([]uint64, int)) { done(marks, 0) }
+
+func (noPeers) UsersAfterRestart(*config.Config, *acl.Users) (*acl.Users, error) {
+	return nil, errOffline
+}
 
 func (noPeers) Run(call *cache.Call, _ func() func(func(*resp.Reply))) {
 	call.Reply.Error(errOffline.Error())

@@ -41,7 +41,7 @@ func integer(reply string) int {
 
 // routes returns the same route for all shards.
 func routes(r session.Route) *session.Routes {
-	to := &session.Routes{Member: true, Shards: make([]session.Route, shards)}
+	to := &session.Routes{Member: true, Level: node.Level, Shards: make([]session.Route, shards)}
 	for s := range to.Shards {
 		to.Shards[s] = r
 	}
@@ -274,9 +274,7 @@ func TestTheOutcomeOfAForwardedWriteMayBeUnknown(t *testing.T) {
 		return newFakeCluster(sys, cfg, ports, node.New).node
 	}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
-		to := routes(there)
-		to.Level = 3
-		w.Node.SetRoutes(to)
+		w.Node.SetRoutes(routes(there))
 		for _, command := range []string{"SET b 1", "EVAL return{} 1 b", "SPUBLISH b x"} {
 			c := connect(t, w)
 			assert.Empty(t, c.do(command+"\r\n"), command)
@@ -285,7 +283,7 @@ func TestTheOutcomeOfAForwardedWriteMayBeUnknown(t *testing.T) {
 		}
 		for _, command := range []string{"GET b", "EVAL_RO return{} 1 b"} {
 			began := w.Elapsed()
-			assert.Contains(t, w.Pipeline(words(command)).Wait()[0], "-CLUSTERDOWN The leader of the slot does not answer", command)
+			assert.Contains(t, w.Pipeline(words(command)).Wait()[0], "-CLUSTERDOWN ", command)
 			assert.GreaterOrEqual(t, w.Elapsed()-began, time.Second, "it is repeated for a while")
 		}
 	})
@@ -302,7 +300,6 @@ func TestAScriptIsForwardedWhenItsShardMoves(t *testing.T) {
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		const text = "return redis.call('INCR',KEYS[1])"
 		led, away := routes(here), routes(there)
-		led.Level, away.Level = 3, 3
 		w.Node.SetRoutes(led)
 		w.Run()
 		w.Pipeline([]string{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f',function(keys) return redis.call('INCR',keys[1]) end)"}, []string{"SCRIPT", "LOAD", text}).Wait()

@@ -37,7 +37,7 @@ func TestAnEndlessScriptStopsOnlyItsShard(t *testing.T) {
 	defer sys.Stop()
 	log := stallingLog{make(chan struct{}), make(chan struct{})}
 	c := newFakeCluster(sys, cfg, node.Ports{Logger: slog.New(slog.NewTextHandler(log, nil))}, node.New)
-	routes := &session.Routes{Member: true, Level: level.ScriptConditions, Shards: make([]session.Route, cfg.Shards)}
+	routes := &session.Routes{Member: true, Level: level.Newest, Shards: make([]session.Route, cfg.Shards)}
 	layout, keys := cache.Layout{Shards: cfg.Shards}, map[int]string{}
 	for i := 0; len(keys) < cfg.Shards; i++ {
 		shard := layout.Shard(cache.Slot([]byte(strconv.Itoa(i))))

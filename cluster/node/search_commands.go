@@ -155,8 +155,7 @@ func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 // ftPart runs one part of another command. Only other nodes, and commands that a session has divided into parts, may
 // send it.
 //
-//	FT._PART SEARCH ...    searches some shards for another node; see query.part
-//	FT._PART ROUND ...     the same, for a specific round of the query
+//	FT._PART ROUND ...     runs one round of a query on some shards for another node; see query.part
 //	FT._PART CURSOR owner  runs FT.CURSOR with the remaining arguments, if this node has the cursor
 //	FT._PART TTL index     returns the nanoseconds until a TEMPORARY index expires on this node
 //	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and a batch of them
@@ -164,8 +163,6 @@ func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	x := &a.node.indexes
 	switch args, fromPeer := call.Args, c.sess.Relays() && c.sess.User() == nil; {
-	case fromPeer && cache.Is(args[1], "search"):
-		x.searchForPeer(nil, args[2:], c.laterReply())
 	case fromPeer && cache.Is(args[1], "round") && len(args) > 2:
 		x.searchForPeer(args[2], args[3:], c.laterReply())
 	case fromPeer && cache.Is(args[1], "cursor") && len(args) > 5:

@@ -7,7 +7,6 @@ import (
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/nodeports"
 	"duva/cluster/node/internal/stopwatch"
 	"duva/cluster/session"
 	"duva/config"
@@ -115,8 +114,8 @@ type requestTimer struct {
 
 // syncTime returns that time, or 0 on a standalone server.
 func syncTime(n *Node) time.Duration {
-	if log, ok := n.ports.Cluster.(nodeports.SyncTimer); ok {
-		return log.SyncTime()
+	if n.Clustered() {
+		return n.ports.Cluster.SyncTime()
 	}
 	return 0
 }

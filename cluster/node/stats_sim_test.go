@@ -117,9 +117,12 @@ type syncingCluster struct{ *fakeCluster }
 
 func (c syncingCluster) SyncTime() time.Duration { return c.sys.Elapsed() / 4 }
 
-func (c syncingCluster) Forward(_ int, _ int8, _ []byte, _ bool, reply func([]byte, bool, error)) func(string) {
-	actor.After(c.sys, time.Second, c.self, func() { reply([]byte("+OK\r\n"), true, nil) })
-	return func(string) {}
+func (c syncingCluster) Line(int) node.Line { return slowLine{fakeLine{c.fakeCluster}} }
+
+type slowLine struct{ fakeLine }
+
+func (l slowLine) Send(_ int8, _ []byte, _ int, received func([]byte, bool, error)) {
+	actor.After(l.sys, time.Second, l.self, func() { received([]byte("+OK\r\n"), true, nil) })
 }
 
 func TestRequestsInAClusterWaitForTheDiskTheMajorityOrTheLeader(t *testing.T) {
@@ -152,8 +155,8 @@ func TestRequestsInAClusterWaitForTheDiskTheMajorityOrTheLeader(t *testing.T) {
 
 func TestARepeatedRequestCountsOnce(t *testing.T) {
 	forwarding(t, func(t *testing.T, w *nodetest.World, c *fakeCluster) {
-		for _, command := range []string{"SET b 1", "BLPOP b 0"} {
-			c.answers = []string{moved, moved, "+OK\r\n"}
+		for command, first := range map[string]string{"SET b 1": broken, "BLPOP b 0": moved} {
+			c.answers = []string{first, moved, "+OK\r\n"}
 			assert.Equal(t, 1, timePipeline(t, w, command).count, command)
 		}
 	})

@@ -2,7 +2,6 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/nodeports"
 	"duva/resp"
 )
 
@@ -21,15 +20,14 @@ func (c *Client) prefetchIdleTimes(w *work) bool {
 	if calls == nil || w.askedIdle || !c.node.Replicated() {
 		return false
 	}
-	lines, ok := c.node.ports.Cluster.(nodeports.PeerLines[Line])
 	peers := w.round.Routes().Peers
-	if !ok || len(peers) == 0 {
+	if len(peers) == 0 {
 		return false
 	}
 	w.askedIdle, w.prefetching, w.prefetchFor = true, true, wholeRound
 	c.join.Add(len(peers))
 	for _, peer := range peers {
-		c.fetchIdleTimes(lines.LineTo(peer), calls)
+		c.fetchIdleTimes(c.node.ports.Cluster.LineTo(peer), calls)
 	}
 	return true
 }

@@ -13,14 +13,6 @@ import (
 	"duva/resp"
 )
 
-// Acknowledger is a Cluster that can tell how far the followers of this node are.
-type Acknowledger interface {
-	// Acknowledged counts the other nodes that have the writes which this node had acknowledged at one instant, as far as they hold the
-	// shards of these writes. While a replica lacks one, the count is that of the shard with the fewest copies. The first call has no marks
-	// and sets the instant; later calls pass the marks that done has received. done is called once, perhaps in a turn of another actor.
-	Acknowledged(marks []uint64, done func(marks []uint64, nodes int))
-}
-
 // waitForCopies: WAIT numreplicas timeout. In a cluster each write is on the disks of a majority before its client gets the reply. If the
 // client asks for no more, it gets this number at once. Otherwise it waits until the other followers have the writes, or until its timeout.
 // A transaction never waits.
@@ -58,7 +50,7 @@ type copiesWait struct {
 	relayed bool      // the client is another node, so its wait is not passed on
 	disks   *diskWait // nil: the command is WAIT
 
-	// These belong to the Acknowledger until it sends the copiesWait to the node actor.
+	// These belong to Cluster.Acknowledged until it sends the copiesWait to the node actor.
 	marks        []uint64
 	routes       *session.Routes // under which askLeadersForCopies has set the marks
 	acknowledged int64
@@ -89,12 +81,11 @@ func (n *Node) countCopies(w *copiesWait) {
 
 // countOwnCopies counts the copies in the shards that this node leads. done may be called in a turn of any actor.
 func (n *Node) countOwnCopies(w *copiesWait, done func(copies int64)) {
-	cluster, ok := n.ports.Cluster.(Acknowledger)
-	if !ok {
+	if !n.Clustered() {
 		done(0)
 		return
 	}
-	cluster.Acknowledged(w.marks, func(marks []uint64, nodes int) {
+	n.ports.Cluster.Acknowledged(w.marks, func(marks []uint64, nodes int) {
 		w.marks = marks
 		done(int64(nodes))
 	})

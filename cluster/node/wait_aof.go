@@ -17,7 +17,7 @@ import (
 // so one SyncLog is enough for that node, regardless of the fsync setting. For other nodes, the command first counts
 // the replicas as WAIT does, and then asks all nodes to sync their logs.
 
-// LogSyncer is implemented by a Cluster or Journal that can sync its log on request.
+// LogSyncer is the part of a Cluster or Journal that syncs its log on request.
 type LogSyncer interface {
 	// SyncLog makes all entries that the node has applied durable. done is called once, possibly on another actor. The
 	// node does not call SyncLog again before then.
@@ -116,9 +116,9 @@ func (n *Node) logSyncer() (log LogSyncer) {
 	switch {
 	case n.Config().InMemory():
 	case n.Clustered():
-		log, _ = n.ports.Cluster.(LogSyncer)
+		log = n.ports.Cluster
 	case n.HasLog():
-		log, _ = n.ports.Journal.(LogSyncer)
+		log = n.ports.Journal
 	}
 	return log
 }

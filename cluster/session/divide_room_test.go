@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/command/pieces"
 	"duva/resp"
 )
 
@@ -61,6 +62,8 @@ func TestAForwardedTransactionThatWritesKeepsAllItsReplies(t *testing.T) {
 		r.Reset()
 	}
 	answer := fmt.Appendf(nil, "*%d\r\n%s", longReplies, bytes.Repeat(longBulk(), longReplies))
-	require.True(t, r.AnswerExec(answer))
+	var whole pieces.Replies
+	whole.Add(answer)
+	require.True(t, r.AnswerExec(&whole))
 	assert.Greater(t, r.batches[0].Reply.Len(), longReplies<<20)
 }

@@ -9,8 +9,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"duva/cluster/internal/level"
 )
 
 // flushGroup is the sweep of WordPress.
@@ -94,20 +92,17 @@ func TestASweepLimitsTheWritesThatItSendsAtOnce(t *testing.T) {
 
 func BenchmarkLargeSweep(b *testing.B) {
 	for _, keys := range []int{100_000, 420_000} {
-		for _, at := range []int{level.Sweeps, level.SingleSweeps} {
-			b.Run(strconv.Itoa(keys)+"/level"+strconv.Itoa(at), func(b *testing.B) {
-				w := newSweepWorld(b)
-				w.route(Route{Led: true, Held: true}).Level = at
-				b.ReportAllocs()
-				for range b.N {
-					b.StopTimer()
-					for i := range keys / 1000 {
-						w.fill("c:"+strconv.Itoa(i)+":", 1000)
-					}
-					b.StartTimer()
-					require.Equal(b, ":"+strconv.Itoa(keys), w.eval(flushGroup, "c:*"))
+		b.Run(strconv.Itoa(keys), func(b *testing.B) {
+			w := newSweepWorld(b)
+			b.ReportAllocs()
+			for range b.N {
+				b.StopTimer()
+				for i := range keys / 1000 {
+					w.fill("c:"+strconv.Itoa(i)+":", 1000)
 				}
-			})
-		}
+				b.StartTimer()
+				require.Equal(b, ":"+strconv.Itoa(keys), w.eval(flushGroup, "c:*"))
+			}
+		})
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -49,7 +48,7 @@ func newSweepWorld(t testing.TB) *sweepWorld {
 	return w
 }
 
-func (w *sweepWorld) lead() { w.route(Route{Led: true, Held: true}).Level = level.SingleSweeps }
+func (w *sweepWorld) lead() { w.route(Route{Led: true, Held: true}) }
 
 // noInput is the Supplier of a driver that takes waves.
 type noInput struct{}
@@ -332,14 +331,44 @@ func TestASweepKeepsTheRulesOfScripts(t *testing.T) {
 	assert.Equal(t, []string{"20"}, logged)
 }
 
-func TestASweepSucceedsAtALeaderThatStillHasLevel10(t *testing.T) {
+func TestEntriesOfLevel10KnowNoSingleSweep(t *testing.T) {
 	for step, prefix := range map[string]string{"ask": "c:", "write": "c:", "slot": "job:"} {
 		w := newSweepWorld(t)
 		w.fill(prefix, 50)
-		w.before[step] = func() { w.round.calls[0].Level = level.Sweeps }
+		w.before[step] = func() { w.round.calls[0].Level = 10 }
 		assert.Equal(t, ":50", w.eval(findKeys+deleteKeys+"return n", prefix+"*"), step)
 		assert.Equal(t, step != "write", slices.Contains(w.anchors, "sweep"), step)
 	}
+}
+
+func TestASweepInEachShardThatCannotBeDoneWholeFails(t *testing.T) {
+	const each = "local n, all = 0, redis.call('KEYS', ARGV[1]) for _, k in ipairs(all) do "
+	w := newSweepWorld(t)
+	inEachShard := func(text string, patterns ...string) string {
+		w.before["ask"] = func() { w.round.calls[0].Level = 10 } // the trial fails
+		return w.eval(text, patterns...)
+	}
+	w.fill("c:", 1200)
+	for _, tt := range []struct{ script, want string }{
+		{`local page = redis.call('SCAN', 0, 'MATCH', ARGV[1], 'COUNT', 1)
+			for _, k in ipairs(page[2]) do redis.call('PERSIST', k) end`, "^-UNKNOWN .*until its cursor is 0"},
+		{each + "redis.call('INCR', k) end", "^-ERR .*can only delete"},
+		{each + "redis.pcall('INCR', k) redis.pcall('DEL', k) end", "^-ERR .*can only delete"},
+		{each + "redis.pcall('DEL', 'copy:' .. k) end", "^-.*non local key"},
+		{each + "redis.call('PERSIST', k) end if all[1] then redis.call('KEYS', all[1]) end", "same patterns"},
+		{each + "redis.call('PERSIST', k) end return all[1]", "^-UNKNOWN .*replies differ"},
+	} {
+		assert.Regexp(t, tt.want, inEachShard(tt.script, "c:*"), tt.script)
+		require.Equal(t, ":1200", w.value("DBSIZE").String(), tt.script)
+	}
+
+	w.value("SET", "rare", "1")
+	const twoPatterns = "for _, p in ipairs(ARGV) do redis.call('DEL', unpack(redis.call('KEYS', p))) end"
+	assert.Contains(t, inEachShard(twoPatterns, "rare*", "c:*"), "-UNKNOWN", "most shards end before c:*")
+
+	w.value("RPUSH", "c:list", "1")
+	assert.Regexp(t, "^-UNKNOWN .*WRONGTYPE", inEachShard(each+"redis.call('GETDEL', k) end", "c:*"))
+	assert.Less(t, w.value("DBSIZE").Int, int64(200), "the shards after the error are swept")
 }
 
 func TestASweepDeletesInAServerWithoutAnyFreeMemory(t *testing.T) {

@@ -17,7 +17,7 @@ func TestSweepsAndTaggedPatternsFollowSpreadKeys(t *testing.T) {
 	*space.Attachment(new(cache.Call)) = script.NewEngine(shared.Scripts, true)
 	shared.ForwardCommands(true)
 	w := &splitWorld{client: (&world{layout, shared, space, NewRound(layout, Sizes{})}).connect(), t: t}
-	w.route(Route{Led: true, Held: true}).Level = level.Sweeps
+	w.route(Route{Led: true, Held: true})
 	for _, tt := range []struct{ in, want string }{
 		{"MSET c:1 1 c:2 1 c:3 1 c:4 1 / " + sweep + "c:*", "+OK :4"},
 		{"MSET q:1 1 q:2 1 q:{c:1} 1 q:{c:2} 1 / " + sweep + "q:*", "+OK :4"},
@@ -31,7 +31,7 @@ func TestSweepsAndTaggedPatternsFollowSpreadKeys(t *testing.T) {
 }
 
 func TestASweepFailsAtANodeThatHasLeftItsCluster(t *testing.T) {
-	for _, at := range []int{0, level.Sweeps, level.SingleSweeps} {
+	for _, at := range []int{0, level.Newest} {
 		w := newSweepWorld(t)
 		routes := w.route(Route{})
 		routes.Level = at

@@ -8,14 +8,13 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/level"
 )
 
 // These tests drive sessions like a program that has rows of its own, and does not call Round.Supply.
 
 func TestAPlainDriverGetsOneMessageInARound(t *testing.T) {
 	w := newWorld()
-	w.member("foo", "").Level = level.Newest
+	w.member("foo", "")
 	w.shared.SetReplicated(true)
 	c := w.connect()
 	c.Filled(copy(c.Buffer(), lines("PUBLISH a 1 / PUBLISH a 2")))
@@ -26,7 +25,7 @@ func TestAPlainDriverGetsOneMessageInARound(t *testing.T) {
 // Leg.Spill would send the long reply of a part to the client.
 func TestAPlainDriverGetsNoPartsInALeg(t *testing.T) {
 	w := newWorld()
-	w.member("hello", "foo bar").Level = level.Pipelines
+	w.member("hello", "foo bar")
 	w.shared.ForwardCommands(true)
 	c := w.connect()
 	c.Filled(copy(c.Buffer(), lines("MGET foo bar")))

@@ -7,14 +7,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
 // forwardedRound returns the first round of a pipeline at a node that forwards foo and bar to one leader.
 func forwardedRound(t *testing.T, pipeline string) (*Session, *Round) {
 	w := newWorld()
-	w.member("hello", "foo bar").Level = level.Pipelines
+	w.member("hello", "foo bar")
 	s, r := new(Session), NewRound(w.shared.Layout, Sizes{Batch: 16})
 	s.Init(w.shared, 1)
 	s.Forward()

@@ -8,16 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
-// newWorldWithList returns a member at some level with three shards, which have the named keys b, c and a.
-func newWorldWithList(t *testing.T, each Route, at int) *splitWorld {
+// newWorldWithList returns a member with three shards, which have the named keys b, c and a.
+func newWorldWithList(t *testing.T, each Route) *splitWorld {
 	w := newSplitWorld(t, 3, false)
 	w.layout.Spread = cache.NewSpread("a*,b*,c*")
 	w.world.shared.SharesTrips = true
-	w.route(each).Level = at
+	w.route(each)
 	return w
 }
 
@@ -39,7 +38,7 @@ func TestAForwardedTransactionIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 		{replies: "+OK\r\n-OOM\r\n-EXECABORT\r\n" + first, want: queued + "-" + errDiscarded + "OOM\r\n" + first},
 	} {
 		for piece := 1; piece < 30; piece++ {
-			w := newWorldWithList(t, Route{Address: "10.0.0.2:7000"}, level.ChainedTxns)
+			w := newWorldWithList(t, Route{Address: "10.0.0.2:7000"})
 			w.begin("MULTI / INCR job / EXEC / MULTI / GET job / EXEC")
 			w.round.sizes.Batch = 4 // so the replies to EXEC are spilled
 			got, lost, _ := relayReplies(w.round, tt.replies, piece)
@@ -52,7 +51,7 @@ func TestAForwardedTransactionIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 }
 
 func TestNoTransactionOfAChainOvertakesARefusedOne(t *testing.T) {
-	w := newWorldWithList(t, Route{Led: true}, level.ChainedTxns)
+	w := newWorldWithList(t, Route{Led: true})
 	w.Relay()
 	w.begin("chain 7 / MULTI / INCR a / EXEC")
 	w.route(Route{Address: "10.0.0.2:7000"})

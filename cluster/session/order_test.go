@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -142,7 +141,7 @@ func TestOnlyScriptsThatMayReturnValuesShortenARound(t *testing.T) {
 func TestOnlyConsecutiveWritesOfSpreadKeysShareARound(t *testing.T) {
 	const script = "EVAL return(redis.call('INCR',KEYS[1])) 1 "
 	for _, route := range []Route{{Address: "10.0.0.2:7000"}, {Led: true}} {
-		w := newWorldWithList(t, route, level.Spread)
+		w := newWorldWithList(t, route)
 		assert.Equal(t, []int{1, 1}, roundLengths(w.client, "INCR a / INCR b"), "by default")
 		w.world.shared.OrderByHome(true)
 		for pipeline, want := range map[string][]int{

@@ -48,13 +48,13 @@ func TestPatternsNeedAllRights(t *testing.T) {
 	}
 }
 
-func TestAClusterHasNoPatternsOfKeys(t *testing.T) {
+func TestAClusterRefusesPatternsThatLeaveTheSlot(t *testing.T) {
 	w := newWorld()
-	w.member("foo", "bar").Level = 3
+	w.member("foo", "bar")
 	const by, get = "-ERR BY option of SORT denied in Cluster mode.", "-ERR GET option of SORT denied in Cluster mode."
 	for _, tt := range []struct{ in, want string }{
 		{"RPUSH foo 2 1 / SORT foo / SORT foo BY nosort / SORT foo STORE {foo}2", ":2 *2 $1 1 $1 2 *2 $1 2 $1 1 :2"},
-		{"SORT foo BY w_* / SORT foo GET # / SORT_RO foo BY nosort GET x", by + " " + get + " " + get},
+		{"SORT foo BY w_* / SORT foo GET v_* / SORT_RO foo BY nosort GET x*", by + " " + get + " " + get},
 		{"SORT foo STORE bar", "-" + errCrossSlot},
 		{"SORT bar BY w_*", "-MOVED 5061 10.0.0.2:7000"},
 		{"MULTI / SORT foo BY w_* / SORT foo / EXEC", "+OK +QUEUED +QUEUED *2 " + by + " *2 $1 1 $1 2"},

@@ -16,7 +16,7 @@ import (
 type Routes struct {
 	Member  bool     // false: the node is not a member of the cluster yet, or any longer
 	Replica bool     // clients see this node as a replica: it refuses writes without keys, such as FLUSHALL
-	Level   int      // of the cluster: see cache.Command.Level
+	Level   int      // of the cluster, at least level.Floor; 0: see KnowsCluster
 	Shards  []Route  // by shard
 	Peers   []string // where the other members that this node is connected to expect nodes
 	Absent  int      // the number of the remaining members
@@ -33,6 +33,9 @@ type Routes struct {
 
 	inherited []int // shards without a leader for which Keeps is true
 }
+
+// KnowsCluster reports whether the node has the topology of a cluster. It need not be a member.
+func (r *Routes) KnowsCluster() bool { return r.Level != 0 }
 
 // Route says where the commands for the keys of one shard run.
 type Route struct {

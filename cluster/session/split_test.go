@@ -38,7 +38,7 @@ func newSplitWorld(t *testing.T, shards int, replicated bool) *splitWorld {
 }
 
 func (w *splitWorld) route(each Route) *Routes {
-	to := &Routes{Member: true, Level: level.Pipelines, Databases: 16, Layout: w.layout.Fork()}
+	to := &Routes{Member: true, Level: level.Newest, Databases: 16, Layout: w.layout.Fork()}
 	to.Shards = make([]Route, w.layout.Numbers())
 	for _, shard := range w.layout.Present() {
 		to.Shards[shard] = each

@@ -17,7 +17,7 @@ func (s *Search) load(h *hit) {
 	if s.q.knn != none {
 		s.addSortKey(h)
 	}
-	if s.q.withScores && !s.q.ranked && !s.q.literal {
+	if s.q.withScores && !s.q.ranked {
 		s.scan.floor = s.left - maxMatchWork
 		h.score, _ = s.score(h.doc, s.scan.index.document(h.doc).record.fields())
 	}

@@ -11,7 +11,7 @@
 //	index, reader := search.NewIndex(def), &search.Reader{Source: keyspace}
 //	index.Update(reader, key)                   // after each change of a key that def covers
 //
-//	q, err := search.NewQuery(def, command, false)
+//	q, err := search.NewQuery(def, command)
 //	for more := true; more; more = q.Next() {
 //		s, err := search.NewSearch(def, command, q.Round(), nil) // on each node
 //		for s.Resume(); !s.Step(index, reader, now); s.Resume() {

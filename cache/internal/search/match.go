@@ -40,7 +40,7 @@ const (
 	opOptional
 	opWeight
 	opWord
-	opWords  // a word with a wildcard, or any text in a literal search (see Round)
+	opWords  // a word with a wildcard
 	opPhrase // node.words holds the first word, and node.operands holds all words
 	opFuzzy
 	opKeys

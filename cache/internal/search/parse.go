@@ -336,7 +336,7 @@ func (p *parser) string() []byte {
 
 // words parses a word or parameter with optional * wildcards, a quoted phrase, a fuzzy word, or a lone *.
 func (p *parser) words(scope []int) *node {
-	if p.peek() == '\'' && p.q.dialect == 1 && !p.q.literal && !p.sees("''") {
+	if p.peek() == '\'' && p.q.dialect == 1 && !p.sees("''") {
 		return p.looseWords(scope, p.string())
 	}
 	if b := p.peek(); b == '"' || b == '\'' {

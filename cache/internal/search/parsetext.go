@@ -27,7 +27,7 @@ func (p *parser) sequence(scope []int, words []byte, inflects bool) *node {
 	for _, field := range scope {
 		n.scope.add(uint32(field))
 	}
-	if p.err != nil || p.q.literal || words[0] != wordEnd || words[len(words)-1] != wordEnd {
+	if p.err != nil || words[0] != wordEnd || words[len(words)-1] != wordEnd {
 		return n
 	}
 	first, rest := cutWord(words)
@@ -84,9 +84,6 @@ func (p *parser) stems(scope []int) bool {
 // fuzzy parses a word between percent signs. The exact word becomes a separate operand, so that exact matches rank
 // above fuzzy ones.
 func (p *parser) fuzzy(scope []int) *node {
-	if p.q.literal {
-		return p.fail("fuzzy words need cluster level 5; upgrade all nodes")
-	}
 	n := &node{op: opFuzzy}
 	for n.edits < maxEdits && p.takeAdjacent('%') {
 		n.edits++
@@ -114,7 +111,7 @@ func (p *parser) fuzzy(scope []int) *node {
 // weigh parses the value of a $weight attribute, and wraps n in an opWeight node.
 func (p *parser) weigh(n *node) *node {
 	weight := p.number()
-	if weight < 0 && !p.q.literal {
+	if weight < 0 {
 		p.fail("a weight must not be negative")
 	}
 	return &node{op: opWeight, operands: []*node{n}, weight: min(weight, maxWeight), stop: n.stop}

@@ -12,8 +12,7 @@ import (
 //	partialFormat, error, total, index bytes, number of failed keys, one failed key, its reason, number of hits
 //	each hit: key, bits of the distance, 1 if it is sortable, numeric sort key, string sort key, content
 //
-// Unless the search is literal (see Round), this is followed by each hit's score as a float64, the survey counts, and
-// the rows.
+// This is followed by each hit's score as a float64, the survey counts, and the rows.
 const partialFormat = 1
 
 const errDamaged Error = "ERR another node has sent a damaged result, or one of a later release; try again when all nodes run the same release"
@@ -38,9 +37,6 @@ func (s *Search) Partial() []byte {
 		}
 		b = append(binary.AppendUvarint(appendBytes(b, h.key), uint64(math.Float32bits(h.distance))), sortable)
 		b = appendBytes(appendBytes(binary.AppendUvarint(b, h.number), h.text), h.content)
-	}
-	if s.q.literal {
-		return b
 	}
 	for i := range r.hits {
 		b = appendFloat(b, r.hits[i].score)
@@ -78,17 +74,15 @@ func (s *Search) adopt(partial []byte) {
 	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.damaged; {
 		part.hits = append(part.hits, d.hit(s.q.tabular))
 	}
-	if !s.q.literal {
-		for i := range part.hits {
-			part.hits[i].score = d.float()
-		}
-		for i := 0; i < len(s.result.counts) && part.err == ""; i++ {
-			part.counts = append(part.counts, int(d.number(limit)))
-		}
-		rows := d.bytes()
-		if len(rows) > 0 {
-			part.rows = [][]byte{rows}
-		}
+	for i := range part.hits {
+		part.hits[i].score = d.float()
+	}
+	for i := 0; i < len(s.result.counts) && part.err == ""; i++ {
+		part.counts = append(part.counts, int(d.number(limit)))
+	}
+	rows := d.bytes()
+	if len(rows) > 0 {
+		part.rows = [][]byte{rows}
 	}
 	if d.damaged || len(d.rest) > 0 {
 		s.Fail(errDamaged)

@@ -19,17 +19,17 @@ type command struct {
 	cursor   *Cursor    // nil without WITHCURSOR
 }
 
-func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) {
-	q, a := newRequest(d, literal), &arguments{rest: args[min(2, len(args)):]}
+func parseCommand(d *Definition, args [][]byte) (*command, error) {
+	q, a := newRequest(d), &arguments{rest: args[min(2, len(args)):]}
 	c := &command{requests: []*request{q}}
 	switch name := (arguments{rest: args}); {
 	case name.take("FT.INFO"):
 		q.info, q.limit = true, 0
-	case !literal && name.take("FT.AGGREGATE"):
+	case name.take("FT.AGGREGATE"):
 		c.parseAggregate(a, q)
-	case !literal && name.take("FT.HYBRID"):
+	case name.take("FT.HYBRID"):
 		c.parseHybrid(a, q)
-	case !literal && name.take("FT.TAGVALS"):
+	case name.take("FT.TAGVALS"):
 		c.parseTagValues(a, q)
 	default:
 		q.parseSearch(a)
@@ -48,9 +48,7 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 //
 //	request index, 1 for a survey or 0 for a search, then for a search the statistics as float64
 //
-// A survey collects the statistics for scoring before the search runs. An empty Round means a literal search, the only
-// kind that all nodes support below feature level 5. In a literal search, words are not stemmed, all scores are 1, and
-// ties are broken by ascending key.
+// A survey collects the statistics for scoring before the search runs.
 //
 // Each node parses the command independently. A request is called revised if release 0.3.0 might answer it differently.
 // The rounds of such a request start with revisedMark, so that during a rolling upgrade it fails instead of mixing the
@@ -73,10 +71,10 @@ type Query struct {
 	rows     *Cursor               // the pipeline's result
 }
 
-// NewQuery parses a whole command, and begins its first round. It keeps no reference to args. For literal, see [Round].
-// The error is an [Error].
-func NewQuery(d *Definition, args [][]byte, literal bool) (*Query, error) {
-	c, err := parseCommand(d, args, literal)
+// NewQuery parses a whole command, and begins its first round. It keeps no reference to args. The error is an
+// [Error].
+func NewQuery(d *Definition, args [][]byte) (*Query, error) {
+	c, err := parseCommand(d, args)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +89,6 @@ func (q *Query) begin(number int, counts []int) {
 	s := &Search{q: q.command.requests[number]}
 	q.searches = append(q.searches[:number], s)
 	switch {
-	case s.q.literal:
 	case s.q.surveyed && counts == nil:
 		s.beginSurvey()
 		q.round = Round{byte(number), 1}
@@ -111,7 +108,7 @@ func (s *Search) beginSurvey() {
 	s.survey, s.result.counts = new(survey), make([]int, termCounts+len(s.q.scored))
 }
 
-// join prepares s to run a non-empty round, and reports whether the round is valid for c.
+// join prepares s to run a round, and reports whether the round is valid for c.
 func (s *Search) join(c *command, round Round) bool {
 	d := decoder{rest: round}
 	s.q = c.requests[d.number(uint64(len(c.requests)-1))]

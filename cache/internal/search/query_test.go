@@ -16,7 +16,7 @@ import (
 // answer runs a command whose arguments have semicolons between them. Each partial result passes through the network.
 func (f *fixture) answer(t testing.TB, command string, network func(s *Search) []byte) resp.Value {
 	args, r := bytes.Split([]byte(command), []byte(";")), resp.Reply{Proto: 2}
-	q, err := NewQuery(f.def, args, false)
+	q, err := NewQuery(f.def, args)
 	if err != nil {
 		require.ErrorAs(t, err, new(Error))
 		return resp.Value{Kind: resp.KindError, Text: []byte(err.Error())}
@@ -124,7 +124,7 @@ func TestTwoReleasesShareOnlyTheRoundsThatMeanTheSameToBoth(t *testing.T) {
 		"FT.SEARCH i check-out":                        false,
 	} {
 		args := bytes.Fields([]byte(command))
-		q, err := NewQuery(f.def, args, false)
+		q, err := NewQuery(f.def, args)
 		require.NoError(t, err)
 		assert.Equal(t, !revised, new(Search).join(q.command, q.Round()), "a shard of 0.3.0 gets %s", command)
 		old, _ := q.Round().cutMark()

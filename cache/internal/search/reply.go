@@ -24,19 +24,12 @@ func (q *request) replyArray(r *resp.Reply, total int, hits []hit) {
 	for i := range hits {
 		r.Bulk(hits[i].key)
 		if q.withScores {
-			r.Double(q.scoreOf(&hits[i]))
+			r.Double(hits[i].score)
 		}
 		if !q.noContent {
 			hits[i].replyContent(r)
 		}
 	}
-}
-
-func (q *request) scoreOf(h *hit) float64 {
-	if q.literal {
-		return 1
-	}
-	return h.score
 }
 
 func (q *request) replyMap(r *resp.Reply, total int, hits []hit) {
@@ -45,7 +38,7 @@ func (q *request) replyMap(r *resp.Reply, total int, hits []hit) {
 		r.Bulk(hits[i].key)
 		if q.withScores {
 			r.Simple("score")
-			r.Double(q.scoreOf(&hits[i]))
+			r.Double(hits[i].score)
 		}
 		if !q.noContent {
 			r.Simple("extra_attributes")

@@ -12,7 +12,6 @@ import (
 type request struct {
 	def     *Definition
 	info    bool // the command is FT.INFO, which counts all documents
-	literal bool // no stemming or scoring; see Round
 	revised bool // release 0.3.0 might answer differently; see Round
 
 	root    *node
@@ -80,9 +79,9 @@ type options struct {
 	filters  []*node
 }
 
-func newRequest(d *Definition, literal bool) *request {
+func newRequest(d *Definition) *request {
 	q := &request{
-		def: d, literal: literal, root: &node{op: opAll}, knn: none, sortField: none, sortDistance: none,
+		def: d, root: &node{op: opAll}, knn: none, sortField: none, sortDistance: none,
 		limit: 10, dialect: 1, scorerName: scorerNames[bm25],
 	}
 	for i := range d.fields {

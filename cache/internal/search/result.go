@@ -91,7 +91,7 @@ func (q *request) compareSorted(a, b *hit) int {
 	case b.sortable:
 		return 1
 	}
-	if q.descending && !q.literal {
+	if q.descending {
 		a, b = b, a
 	}
 	return bytes.Compare(a.key, b.key)

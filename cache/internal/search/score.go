@@ -37,7 +37,7 @@ const (
 // collects statistics from all shards. Call it after all other parsing.
 func (q *request) planScores(a *arguments) {
 	orders := q.knn == none && q.sortField == none && q.sortDistance == none && !q.unranked
-	if q.literal || a.err != nil || !q.withScores && !orders || q.keep() == 0 && !q.streams {
+	if a.err != nil || !q.withScores && !orders || q.keep() == 0 && !q.streams {
 		return
 	}
 	i := slices.Index(scorerNames, q.scorerName)

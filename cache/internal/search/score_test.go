@@ -46,7 +46,7 @@ func TestTheBestMatchComesFirstWithAndWithoutScores(t *testing.T) {
 func TestASurveyCountsAllDocumentsThatTheUserMayRead(t *testing.T) {
 	f := indexOf(t, "SCHEMA a TEXT", slices.Repeat([]map[string]string{{"a": "tea jam"}}, 1000))
 	args := bytes.Fields([]byte("FT.SEARCH i tea"))
-	q, err := NewQuery(f.def, args, false)
+	q, err := NewQuery(f.def, args)
 	require.NoError(t, err)
 	s, err := NewSearch(f.def, args, q.Round(), func(key []byte) bool { return bytes.HasSuffix(key, []byte("7")) })
 	require.NoError(t, err)

@@ -66,12 +66,12 @@ const usualHits = 16
 // only the keys for which readable returns true, or all keys if readable is nil. The error is an [Error].
 func NewSearch(d *Definition, args [][]byte, round Round, readable func(key []byte) bool) (*Search, error) {
 	round, revised := round.cutMark()
-	c, err := parseCommand(d, args, len(round) == 0)
+	c, err := parseCommand(d, args)
 	if err != nil {
 		return nil, err
 	}
 	s := &Search{Slice: SliceWork, q: c.requests[0], readable: readable}
-	if len(round) > 0 && (!s.join(c, round) || revised != s.q.revised) {
+	if !s.join(c, round) || revised != s.q.revised {
 		return nil, errDamaged
 	}
 	return s, nil

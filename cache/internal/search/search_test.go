@@ -77,7 +77,22 @@ func (f *fixture) set(key string, fields map[string]string) {
 }
 
 func (f *fixture) begin(query, options string) (*Search, error) {
-	return NewSearch(f.def, append([][]byte{[]byte("FT.SEARCH"), []byte("i"), []byte(query)}, bytes.Fields([]byte(options))...), nil, nil)
+	return f.search(append([][]byte{[]byte("FT.SEARCH"), []byte("i"), []byte(query)}, bytes.Fields([]byte(options))...))
+}
+
+// search returns the last round of a command with one request, after its survey if it has one.
+func (f *fixture) search(args [][]byte) (*Search, error) {
+	q, err := NewQuery(f.def, args)
+	if err != nil {
+		return nil, err
+	}
+	s, err := NewSearch(f.def, args, q.Round(), nil)
+	if err != nil || !s.q.surveyed {
+		return s, err
+	}
+	q.Merge(f.run(s).Partial())
+	q.Next()
+	return NewSearch(f.def, args, q.Round(), nil)
 }
 
 func (f *fixture) run(s *Search) *Search {
@@ -223,7 +238,7 @@ func FuzzDefinition(f *testing.F) {
 			fields[string(field.identifier)] = value
 		}
 		fx.set("k", fields)
-		info, err := NewSearch(def, [][]byte{[]byte("FT.INFO")}, nil, nil)
+		info, err := fx.search([][]byte{[]byte("FT.INFO")})
 		require.NoError(t, err)
 		replyOf(t, fx.run(info), 2)
 		replyOf(t, info, 3)

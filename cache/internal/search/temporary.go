@@ -2,9 +2,6 @@ package search
 
 import "time"
 
-// temporaryLevel is the first feature level that supports TEMPORARY indexes.
-const temporaryLevel = 7
-
 // maxIdleSeconds is a century. A larger TEMPORARY argument is clamped to it, so that expiration times cannot overflow.
 const maxIdleSeconds = 100 * 365 * 24 * 60 * 60
 

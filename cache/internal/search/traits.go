@@ -6,17 +6,6 @@ import "slices"
 // all keys.
 func (d *Definition) Prefixes() []string { return slices.Clone(d.prefixes) }
 
-// Level returns the lowest feature level that supports everything in the definition.
-func (d *Definition) Level() int {
-	if d.idleLimit > 0 {
-		return temporaryLevel
-	}
-	if slices.ContainsFunc(d.fields, func(f field) bool { return f.typ == geoField || f.algorithm == vamana }) {
-		return 5
-	}
-	return 4
-}
-
 // UnstemmedLanguage returns the index's LANGUAGE if it has text fields that Redis would stem but Duva cannot. Otherwise
 // it returns "".
 func (d *Definition) UnstemmedLanguage() string {

@@ -11,7 +11,6 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cluster/internal/level"
 )
 
 // pair is a leader with a follower.
@@ -43,21 +42,18 @@ func withJobs(t *testing.T) pair {
 }
 
 func TestConsumersDrainAtTheCeiling(t *testing.T) {
-	for _, at := range []int{level.Budget, level.NetGrowth, level.AdmittedScripts, level.Newest} {
-		p := withJobs(t)
-		p.leader.level = at
-		for _, text := range []string{
-			`redis.call('ZADD','taken',1,redis.call('LPOP','waiting'))`,
-			`redis.call('HSET','notes','job',redis.call('RPOPLPUSH','waiting','active'))`,
-			`redis.call('ZADD','taken',2,redis.call('RPOPLPUSH','waiting','active'))`,
-			`local j=redis.call('ZRANGE','later',0,0)[1] redis.call('RPUSH','waiting',j) redis.call('ZREM','later',j)`,
-			`redis.call('ZADD','workers',1,'me') redis.call('LPOP','waiting')`,
-			`redis.call('HSET','job','progress',10) redis.call('XADD','events','*','progress',10)`,
-			`redis.call('SET','stalled-check',1,'PX',30000)`,
-			`redis.call('DEL','lock') redis.call('ZADD','completed',1,'job')`,
-		} {
-			assert.Equal(t, "1", p.run(1, eval(text+" return 1")), "level %d: %s", at, text)
-		}
+	p := withJobs(t)
+	for _, text := range []string{
+		`redis.call('ZADD','taken',1,redis.call('LPOP','waiting'))`,
+		`redis.call('HSET','notes','job',redis.call('RPOPLPUSH','waiting','active'))`,
+		`redis.call('ZADD','taken',2,redis.call('RPOPLPUSH','waiting','active'))`,
+		`local j=redis.call('ZRANGE','later',0,0)[1] redis.call('RPUSH','waiting',j) redis.call('ZREM','later',j)`,
+		`redis.call('ZADD','workers',1,'me') redis.call('LPOP','waiting')`,
+		`redis.call('HSET','job','progress',10) redis.call('XADD','events','*','progress',10)`,
+		`redis.call('SET','stalled-check',1,'PX',30000)`,
+		`redis.call('DEL','lock') redis.call('ZADD','completed',1,'job')`,
+	} {
+		assert.Equal(t, "1", p.run(1, eval(text+" return 1")), text)
 	}
 }
 
@@ -76,9 +72,6 @@ func TestAScriptMayAddWhatItHasRemoved(t *testing.T) {
 		`redis.call('LTRIM','waiting',0,20)` + refill,
 	} {
 		assert.Equal(t, "1", withJobs(t).run(2, eval(text)), text)
-		old := withJobs(t)
-		old.leader.level = level.Budget
-		assert.Contains(t, old.run(2, eval(text)), "script ended", "an old entry keeps its effect: %s", text)
 	}
 	assert.Contains(t, withJobs(t).run(2, eval(`redis.call('LTRIM','waiting',1,-1)`+refill)), "script ended")
 }

@@ -1,7 +1,6 @@
 package commit
 
 import (
-	"bytes"
 	"fmt"
 	"runtime"
 	"slices"
@@ -12,7 +11,6 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -20,16 +18,14 @@ func (r *replica) Bound() (bound, spare cache.Mebibytes) { return r.bound, r.spa
 
 func TestAllReplicasEndAScriptAtTheBoundOfItsEntry(t *testing.T) {
 	const grow = "eval repeat(redis.call)('INCR','n')until(redis.call('RPUSH','l',('x'):rep(1e4))==800) 1 n"
-	for at, want := range map[int]string{level.Bounds - 1: "800", level.Bounds: "^[23]..$"} {
-		leader, follower := newScripted(1), newScripted(2)
-		leader.level, leader.bound, follower.bound = at, 2, 1
-		follower.store.Bound = func(*cache.Space) cache.Mebibytes { return follower.bound }
-		c := leader.send(t, grow)
-		leader.commit(follower.replica)
-		assert.Equal(t, at == level.Bounds, strings.Contains(c.replies()[0], "more than 2 MiB"))
-		assert.Regexp(t, want, leader.get("n"))
-		assert.Equal(t, leader.get("n"), follower.get("n"))
-	}
+	leader, follower := newScripted(1), newScripted(2)
+	leader.bound, follower.bound = 2, 1
+	follower.store.Bound = func(*cache.Space) cache.Mebibytes { return follower.bound }
+	c := leader.send(t, grow)
+	leader.commit(follower.replica)
+	assert.Contains(t, c.replies()[0], "more than 2 MiB")
+	assert.Regexp(t, "^[23]..$", leader.get("n"))
+	assert.Equal(t, leader.get("n"), follower.get("n"))
 }
 
 func TestACommandBeyondTheBoundChangesNoReplica(t *testing.T) {
@@ -142,14 +138,6 @@ func TestTheRetriesOfARunawayScriptAddLittleWithoutMemory(t *testing.T) {
 	assert.Less(t, follower.executor.space.Used()-before, 2<<20)
 }
 
-func TestAnEntryOfLevel8WithoutMemoryKeepsItsEffect(t *testing.T) {
-	leader, follower := newScripted(1), newScripted(2)
-	leader.level, leader.bound = level.Budget, 2
-	leader.send(t, pushing("5"))
-	follower.apply(bytes.Replace(leader.proposals[0], []byte("bound\r\n$1\r\n2"), []byte("bound\r\n$1\r\n1"), 1))
-	assert.Equal(t, "1", follower.get("n"), "it was ended at its first page")
-}
-
 // withSets returns two replicas with a bound of 3 MiB and the sorted sets s0 to s11, of half a megabyte each. The
 // first members of the sets are the same in all.
 func withSets(t *testing.T, same int) (leader, follower scripted) {
@@ -184,11 +172,10 @@ func TestAUnionIsMeasuredAsItRuns(t *testing.T) {
 	simtest.Slow(t)
 	const union = "zunionstore all 12 s0 s1 s2 s3 s4 s5 s6 s7 s8 s9 s10 s11"
 	for _, tt := range []struct {
-		level, same int
-		want        string
-	}{{level.Newest, 0, "^OOM .* more than 3 MiB"}, {level.Newest, 50, "^50$"}, {level.Bounds, 0, "^600$"}} {
+		same int
+		want string
+	}{{0, "^OOM .* more than 3 MiB"}, {50, "^50$"}} {
 		leader, follower := withSets(t, tt.same)
-		leader.level = tt.level
 		c := leader.sendWithKeys(t, false, union)
 		leader.drain(follower)
 		assert.Regexp(t, tt.want, c.replies()[0])
@@ -268,27 +255,23 @@ func TestTheEntryAfterALargeCopyWaitsForItsOwnBound(t *testing.T) {
 
 func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
 	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==300 1 n"
-	for at, want := range map[int]string{level.Bounds: "^300$", level.Budget: "^1[56].$", level.Newest: "^24.$"} {
-		leader, follower := newScripted(1), newScripted(2)
-		leader.level, leader.bound = at, 2
-		c := leader.send(t, collects)
-		leader.drain(follower)
-		assert.Equal(t, at >= level.Budget, strings.Contains(c.replies()[0], "script ended"))
-		assert.Regexp(t, want, leader.get("n"))
-		assert.Equal(t, leader.get("n"), follower.get("n"))
-	}
+	leader, follower := newScripted(1), newScripted(2)
+	leader.bound = 2
+	c := leader.send(t, collects)
+	leader.drain(follower)
+	assert.Contains(t, c.replies()[0], "script ended")
+	assert.Regexp(t, "^24.$", leader.get("n"))
+	assert.Equal(t, leader.get("n"), follower.get("n"))
 }
 
 func TestAllReplicasGiveAScriptTheSpareMemoryOfItsEntry(t *testing.T) {
 	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==400 1 n"
-	for at, want := range map[int]string{level.Bounds: "^400$", level.Budget: "^2[6-9].$", level.Newest: "^35.$"} {
-		leader, follower := newScripted(1), newScripted(2)
-		leader.level, leader.bound, leader.spare = at, 2, 28
-		leader.send(t, collects)
-		leader.drain(follower)
-		assert.Regexp(t, want, leader.get("n"))
-		assert.Equal(t, leader.get("n"), follower.get("n"))
-	}
+	leader, follower := newScripted(1), newScripted(2)
+	leader.bound, leader.spare = 2, 28
+	leader.send(t, collects)
+	leader.drain(follower)
+	assert.Regexp(t, "^35.$", leader.get("n"))
+	assert.Equal(t, leader.get("n"), follower.get("n"))
 }
 
 func TestSpareMemoryServesTheWorkOfACommandButNotItsResult(t *testing.T) {

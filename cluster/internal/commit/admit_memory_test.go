@@ -11,6 +11,7 @@ import (
 
 	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/crossnode/quota"
+	"duva/cluster/internal/level"
 )
 
 // tightLog is the Log of a replica whose free memory never changes. It notes what the Pipeline asks for.
@@ -35,7 +36,7 @@ func withCredit(credit int64) *tightLog {
 func (*tightLog) Due() bool { return true }
 
 func (l *tightLog) Prepare() {
-	l.Terms = entry.Header{Level: l.level}
+	l.Terms = entry.Header{Level: level.Newest}
 	l.Allow(l.room, l.room.Credit, func(bytes int64, _ int) *Request {
 		l.evicted = max(l.evicted, bytes)
 		return nil

@@ -13,7 +13,6 @@ import (
 	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/level"
 )
 
 // These scripts count as many steps as their argument says.
@@ -175,15 +174,6 @@ func TestEachWriteRunsOnceWhereverEntriesEnd(t *testing.T) {
 			assert.Equal(t, strconv.Itoa(writes), r.get("n"), "seed %d", seed)
 		}
 	}
-}
-
-func TestAnEntryOfAnEarlierLevelRunsToItsEnd(t *testing.T) {
-	leader, follower := newUnsuspecting(t, 1), newScripted(2)
-	leader.level = level.Durations - 1
-	leader.send(t, working+slowly, "incr n")
-	assert.NotRegexp(t, "check|bound", string(leader.proposals[0]))
-	leader.commit(follower.replica)
-	assert.Equal(t, "2", follower.get("n"))
 }
 
 func TestABoundedScriptDelaysNoEntry(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 func TestNoEntryStatesAPastThatLacksAnEarlierMessageOfItsRequests(t *testing.T) {
 	const plain, logged = cache.PubSub, cache.PubSub | cache.Write
 	var p Pipeline
-	p.Terms.Level = level.Pasts
+	p.Terms.Level = level.Newest
 	p.AppendPast = func(b []byte, _ int) []byte { return append(b, "past"...) }
 	pastOf := func(flags cache.Flags, requests ...*Request) string {
 		var e proposal

@@ -28,7 +28,6 @@ type replica struct {
 	elapsed   time.Duration
 	timers    []func()
 	term      uint64
-	level     int
 	bound     cache.Mebibytes
 	spare     cache.Mebibytes
 	proposals [][]byte // that have not ended
@@ -38,7 +37,7 @@ type replica struct {
 }
 
 func newReplica(seed uint64) *replica {
-	r := &replica{random: rand.New(rand.NewPCG(seed, 1)), now: 1e12, level: level.Newest}
+	r := &replica{random: rand.New(rand.NewPCG(seed, 1)), now: 1e12}
 	r.Ports = Ports{Env: r, Log: r, Cluster: r, State: r, Waiters: noWaiters{}}
 	r.Start(NewExecutor(cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: 2}).All()))
 	r.Lead(true)
@@ -62,7 +61,7 @@ func (*replica) Decline(_ [20]byte, _ uint64, _ End) { panic("no node submits") 
 func (*replica) Follow([][]byte) cache.Recorder      { return nil }
 
 func (r *replica) Prepare() {
-	r.Terms = entry.Header{Level: r.level}
+	r.Terms = entry.Header{Level: level.Newest}
 	r.Allow(quota.Unlimited, 0, nil)
 }
 
@@ -431,21 +430,6 @@ func BenchmarkPipeline(b *testing.B) {
 					round()
 				}
 			})
-		}
-	}
-}
-
-func TestAnEntryHasTheEffectOfItsLevel(t *testing.T) {
-	member := strings.Repeat("m", 100)
-	for at, want := range map[int][]string{3: {"old", "0"}, 4: {"new", "0"}, 5: {"new", "-0"}} {
-		leader, follower := newReplica(1), newReplica(2)
-		leader.level = at
-		leader.send("set k old", "set k new ifeq old", "zadd z -0.0 "+member)
-		leader.commit(follower)
-		for _, r := range []*replica{leader, follower} {
-			c := r.request("get k", "zscore z "+member)
-			r.executor.space.Run(c.Batch)
-			assert.Equal(t, want, c.replies(), "level %d", at)
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"duva/cache/script"
 	"duva/cluster/internal/commit/entry"
-	"duva/cluster/internal/level"
 )
 
 // padded returns the call of a script that counts in a key, with a comment of some length.
@@ -29,16 +28,13 @@ func (r scripted) repeat(t *testing.T, n int, command string, other scripted) (l
 }
 
 func TestAnEntryNamesAKnownScriptByItsDigest(t *testing.T) {
-	for _, at := range []int{level.Texts - 1, level.Texts} {
-		leader, follower := newScripted(1), newScripted(2)
-		leader.level = at
-		leader.repeat(t, 1, padded("k", 1000), follower)
-		assert.Empty(t, follower.Texts.All(), "the script may never run again")
-		leader.repeat(t, 1, padded("k", 1000), follower)
-		follower.store.Flush()
-		assert.Equal(t, at == level.Texts, leader.repeat(t, 1, padded("k", 1000), follower) < 200)
-		assert.Equal(t, "3", follower.get("k"))
-	}
+	leader, follower := newScripted(1), newScripted(2)
+	leader.repeat(t, 1, padded("k", 1000), follower)
+	assert.Empty(t, follower.Texts.All(), "the script may never run again")
+	leader.repeat(t, 1, padded("k", 1000), follower)
+	follower.store.Flush()
+	assert.Less(t, leader.repeat(t, 1, padded("k", 1000), follower), 200)
+	assert.Equal(t, "3", follower.get("k"))
 }
 
 func TestTheWritesOfAVoidEntryRunOnce(t *testing.T) {

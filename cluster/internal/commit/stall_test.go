@@ -7,8 +7,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"duva/cluster/internal/level"
 )
 
 const readsWithLoop = "eval_ro repeat(redis.call)('GET',KEYS[1])until(true) 1 k"
@@ -24,26 +22,26 @@ func newTrusting(t *testing.T) scripted {
 func TestOnlyLongEntriesAndUnboundedScriptsMayStall(t *testing.T) {
 	for _, tt := range []struct {
 		name            string
-		level           int
 		commands        []string
 		proposer, other bool
 	}{
-		{"a write", level.Newest, []string{"set k v"}, false, false},
-		{"a large value", level.Newest, []string{"set k " + strings.Repeat("v", 100_000)}, false, false},
-		{"a huge value", level.Newest, []string{"set k " + strings.Repeat("v", searchedBytes)}, true, true},
-		{"many writes", level.Newest, slices.Repeat([]string{"set k v"}, 1000), true, true},
-		{"a bounded script", level.Newest, []string{storeTime, readTime}, false, false},
-		{"a loop", level.Newest, []string{withLoop}, true, true},
-		{"a loop that only reads", level.Newest, []string{"set k v", readsWithLoop}, true, false},
-		{"a script of an older release", level.Durations - 1, []string{storeTime}, true, true},
-		{"a write of an older release", level.Durations - 1, []string{"set k v"}, false, false},
+		{"a write", []string{"set k v"}, false, false},
+		{"a large value", []string{"set k " + strings.Repeat("v", 100_000)}, false, false},
+		{"a huge value", []string{"set k " + strings.Repeat("v", searchedBytes)}, true, true},
+		{"many writes", slices.Repeat([]string{"set k v"}, 1000), true, true},
+		{"a bounded script", []string{storeTime, readTime}, false, false},
+		{"a loop", []string{withLoop}, true, true},
+		{"a loop that only reads", []string{"set k v", readsWithLoop}, true, false},
 	} {
 		leader, follower := newTrusting(t), newScripted(2)
-		leader.level = tt.level
 		leader.send(t, tt.commands...)
 		entries := []Entry{{}, {Data: leader.proposals[0]}}
 		assert.Equal(t, tt.proposer, leader.MayStall(entries), tt.name)
 		assert.Equal(t, tt.other, follower.MayStall(entries), tt.name)
+	}
+	old := oldLogs(t)
+	for name, want := range map[string]bool{"a write at level 6": false, "a bounded script at level 6": true} {
+		assert.Equal(t, want, newScripted(2).MayStall([]Entry{{}, {Data: old[name].entries[0]}}), name)
 	}
 }
 

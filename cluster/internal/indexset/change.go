@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cluster/internal/level"
 	"duva/cluster/internal/sliceutil"
 )
 
@@ -44,15 +43,6 @@ func Aliased(create [][]byte, aliases []string) [][]byte {
 	}
 	args := append(create[:2:2], []byte("ALIASES"), []byte(strconv.Itoa(len(aliases))))
 	return slices.Concat(args, sliceutil.Bytes(aliases...), create[2:])
-}
-
-// Level returns the cluster feature level to require for the definition: level.Ranking if it has aliases, and otherwise
-// the level of its index.
-func (d *Definition) Level() int {
-	if len(d.Aliases) > 0 {
-		return level.Ranking
-	}
-	return d.Index.Level()
 }
 
 // Holder returns the definition that has the given alias, or nil.

@@ -24,8 +24,10 @@ var (
 func TestTheListHasTheLevelsOfTheCache(t *testing.T) {
 	list, err := os.ReadFile("level.go")
 	require.NoError(t, err)
+	older, err := os.ReadFile("replay.go")
+	require.NoError(t, err)
 	listed, declared := map[string]string{}, map[string]string{}
-	for _, comment := range levelComment.FindAllStringSubmatch(string(list), -1) {
+	for _, comment := range levelComment.FindAllStringSubmatch(string(list)+string(older), -1) {
 		for _, name := range listedName.FindAllString(comment[0], -1) {
 			listed[name] = comment[1]
 		}
@@ -43,5 +45,5 @@ func TestTheListHasTheLevelsOfTheCache(t *testing.T) {
 		return err
 	}))
 	require.NotEmpty(t, declared)
-	assert.Equal(t, declared, listed, "the comment of each level in level.go must list its constants")
+	assert.Equal(t, declared, listed, "the comment of each level must list its constants")
 }

@@ -230,5 +230,3 @@ func (m *maintenance) isEdited(k *cache.Key) bool {
 // looksEdited reports whether a copy's expiration is what an edit leaves behind: a hard TTL (a firm deadline), or no
 // TTL at all.
 func looksEdited(deadline cache.Millis, firm bool) bool { return firm || deadline == 0 }
-
-var _ cache.OriginEdits = (*loader)(nil)

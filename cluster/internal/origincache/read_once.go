@@ -17,7 +17,7 @@ import (
 const errOnce = "ORIGIN refused: the service forbids caching the value of this key, so only a read or a " +
 	"write-through can use it; read the key with a separate command, or have the service send max-age"
 
-// Prefetches implements cache.OriginPrefetch. A result that cannot be cached would be gone before its call runs.
+// Prefetches implements cache.Origins. A result that cannot be cached would be gone before its call runs.
 func (ld *loader) Prefetches(k *cache.Key) bool {
 	id := ld.table.Line(k.Bytes)
 	return id < 0 || !ld.engine.origins[id].forbidsCaching.Load()

@@ -103,6 +103,9 @@ func TestTheWriterWritesTheRecordedBytes(t *testing.T) {
 	require.Len(t, all, len(examples))
 	var w Writer // nothing of an entry may remain for the next one
 	for _, e := range examples {
+		if e.terms.Level < level.Terms { // these entries have no header, and are only read
+			continue
+		}
 		var preamble []byte
 		if e.preamble != "" {
 			preamble = resp.AppendCommand(nil, words(e.preamble)...)

@@ -21,7 +21,7 @@ type Header struct {
 	Full  bool // no memory was left; see cache.Call.Full
 
 	Streams cache.StreamSettings // from the configuration of the node that built the entry
-	Bloom   cache.BloomDefaults  // likewise; not encoded below level.BloomDefaults
+	Bloom   cache.BloomDefaults  // likewise
 }
 
 // usualHeaders and fullHeaders are pre-encoded for each level: without any options, and with only FULL.
@@ -33,12 +33,10 @@ var usualHeaders, fullHeaders = func() (usual, full [level.Newest + 1][]byte) {
 	return usual, full
 }()
 
-// encoded returns the LEVEL command for t, or nil below level.Terms.
+// encoded returns the LEVEL command for t.
 func (t Header) encoded() []byte {
-	bloom := t.Bloom != cache.BloomDefaults{} && t.Level >= level.BloomDefaults
+	bloom := t.Bloom != cache.BloomDefaults{}
 	switch {
-	case t.Level < level.Terms:
-		return nil
 	case t.Streams != cache.StreamSettings{} || bloom:
 		words := []string{"level", strconv.Itoa(t.Level)}
 		if t.Full {

@@ -12,7 +12,7 @@ const (
 	message kind = iota + 1
 	probe
 	receipt
-	handover // requires level.Messages; see Hub.HandOver
+	handover // see Hub.HandOver
 	takeover // the answer to a handover
 	relay    // a message outside any stream; see Hub.Relay. Release 0.6.0 ignores it
 )
@@ -23,8 +23,8 @@ const (
 	sharded flags = 1 << iota // message: the channel is a shard channel
 	counted                   // message: the sender wants a receipt; receipt: it answers such a message
 	lacking                   // receipt: the receiver is missing messages that the probe announced
-	placed                    // message: it includes places (requires level.Messages)
-	caused                    // message: it includes causes (requires level.Messages)
+	placed                    // message: it includes places
+	caused                    // message: it includes causes
 	holding                   // message: its publisher will wait at least holdTime for this receiver's receipt
 )
 

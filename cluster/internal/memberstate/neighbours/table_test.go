@@ -40,7 +40,7 @@ func TestOnlyALaterProcessOverridesTheAddressInTheTopology(t *testing.T) {
 
 func TestInALargeClusterOnlyPartnersGetAPulseAtEachBeat(t *testing.T) {
 	n, table, far := groupstest.NewNode(2), new(Table), raft.NodeID{largeCluster}
-	n.Topology.Level = level.ManyMembers
+	n.Topology.Level = level.Newest
 	for id := byte(4); id <= largeCluster; id++ {
 		n.Topology.Members = append(n.Topology.Members, topology.Member{ID: raft.NodeID{id}})
 	}

@@ -36,9 +36,8 @@ func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []
 	switch {
 	case !guarded || cfg.ClusterSecretFile != "":
 	case d.Member && !d.Demands.Has(keyText):
-		warnings = append(warnings, fmt.Sprintf("the cluster port is open: anyone who can reach it can join without "+
-			"the password. Upgrade all nodes and send CLUSTER LEVEL %d, or give all nodes a cluster-secret-file",
-			topology.DoorLevel))
+		warnings = append(warnings, "the cluster port is open: anyone who can reach it can join without the "+
+			"password. Start all nodes with this release, or give them a cluster-secret-file")
 	case len(passwords) == 0:
 		warnings = append(warnings, "no node can join, because no user with a password may run ACL SETUSER: "+
 			"give all nodes a cluster-secret-file")

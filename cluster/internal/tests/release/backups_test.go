@@ -10,14 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/level"
 	"duva/resp/proctest"
 )
 
 func TestABackupOfTheReleaseRestoresKeysUsersAndSettings(t *testing.T) {
 	simtest.Slow(t)
 	for _, r := range releases {
-		if r.level < level.Restores {
+		if r.level < 6 { // the first release that restores a cluster
 			continue
 		}
 		files := stored{r, mode{name: "backup"}}

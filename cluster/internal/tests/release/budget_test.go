@@ -33,7 +33,7 @@ var overBudget = addition{level.Bounds, []string{
 }}
 
 // atCeiling fills that machine, and then runs scripts of which level 9 refuses some.
-var atCeiling = addition{level.NetGrowth, []string{
+var atCeiling = addition{9, []string{
 	"RPUSH waiting a b c d e",
 	"SETRANGE a 1900000 x", "SETRANGE b 1900000 x", "SETRANGE c 1900000 x", "SETRANGE d 1900000 x",
 	"EVAL redis.call('ZADD','workers',1,'ann')+redis.call('LPOP',KEYS[1]) 1 waiting",

@@ -1,28 +1,20 @@
 package release
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
-	"duva/cluster/internal/tests/releasetest"
 )
-
-// rawSnapshots is the commit of 0.7.0, the last release that reads no compressed snapshot.
-const rawSnapshots = "b877204d"
 
 // editsLevel is that of 0.9.0, which stores the edits of compressed strings, and a leaf for each long hash value.
 const editsLevel = 11
@@ -99,35 +91,6 @@ func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
 	digest = s.says("DEBUG DIGEST")
 	s.stop(syscall.SIGKILL)
 	return s, snapshot, digest
-}
-
-// refusal returns the output of a start that must fail.
-func (s *server) refusal(program string, settings ...string) string {
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program, append(settings, "--bind", "127.0.0.1", "--port", strconv.Itoa(s.port),
-		"--http-port", strconv.Itoa(s.web), "--dir", s.dir)...)
-	out, _ := cmd.CombinedOutput()
-	require.Positive(s.t, cmd.ProcessState.ExitCode(), "%s", out)
-	return string(out)
-}
-
-func TestAServerWithCompressedSnapshotsIsRolledBack(t *testing.T) {
-	simtest.Long(t) // it builds an old release
-	old := releasetest.Program(t, rawSnapshots)
-	s, _, digest := withCompressedSnapshot(t)
-	before := checksums(t, s.dir)
-	assert.Contains(t, s.refusal(old, "--appendonly", "yes"), "a newer release of Duva has written data")
-	assert.Contains(t, s.refusal(old), "a newer release of Duva has written data")
-	assert.Contains(t, s.refusal(old, "--appendonly", "no"), "log")
-	assert.Equal(t, before, checksums(t, s.dir))
-
-	s.restart("--appendonly", "yes")
-	require.Contains(t, s.says("CONFIG SET appendonly no"), "OK")
-	s.stop(syscall.SIGTERM)
-	s.start(old, "--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
-	awaitReady(s)
-	assert.Equal(t, digest, s.says("DEBUG DIGEST"))
 }
 
 func TestACompressedSnapshotIsRestoredAndRecovered(t *testing.T) {
