@@ -1,6 +1,9 @@
 package cache
 
 import (
+	"io"
+	"slices"
+
 	"duva/cache/internal/dictsnapshot"
 	"duva/persist/rdb"
 )
@@ -14,9 +17,12 @@ type StoredDecoder struct {
 	item    Items
 	scratch *Space // nil until the first item
 	enc     rdb.Encoder
+
+	records dictsnapshot.RecordReader // of the current block
+	value   []byte                    // is reused for short strings
 }
 
-// Decode implements rdb.Options.Decode.
+// Decode implements rdb.Decoder.
 func (d *StoredDecoder) Decode(e *rdb.Event) (payload []byte, err error) {
 	d.item.Reset()
 	if err := d.reader.Add(&d.item, e); err != nil {
@@ -29,14 +35,57 @@ func (d *StoredDecoder) Decode(e *rdb.Event) (payload []byte, err error) {
 		return nil, damagedValue(err)
 	}
 	body.Rank = 0 // each part becomes a container of its own
+	return d.payload(func(s *Space, c *Call, k *Key) error { return s.loadBody(c, k, &body, 0) })
+}
 
+// OpenBlock implements rdb.Decoder.
+func (d *StoredDecoder) OpenBlock(e *rdb.Event) error {
+	b, err := d.reader.heads.Block(e.Value)
+	if err != nil {
+		return damagedBlock(err)
+	}
+	d.records = b.Records()
+	return nil
+}
+
+// NextInBlock implements rdb.Decoder.
+func (d *StoredDecoder) NextInBlock(e *rdb.Event) (payload []byte, err error) {
+	var r dictsnapshot.Record
+	if !d.records.Next(&r) {
+		if err := d.records.Err(); err != nil {
+			return nil, damagedBlock(err)
+		}
+		return nil, io.EOF
+	}
+	e.Key, e.Deadline, e.Use = r.Key, r.Deadline, r.Use
+	if r.Compressed {
+		if err := r.Check(); err != nil {
+			return nil, damagedValue(err)
+		}
+	}
+	if r.Form != dictsnapshot.String {
+		return d.payload(func(s *Space, c *Call, k *Key) error { return s.loadPiece(c, k, r.Form, r.Piece, 0) })
+	}
+	if r.Compressed {
+		d.value = r.Dictionary.Unpack(d.value[:0], r.Bytes, r.RawLength)
+	} else {
+		d.value = append(d.value[:0], r.Bytes...)
+	}
+	if e.Value = slices.Clip(d.value); len(e.Value) >= rdb.OwnedBytes {
+		d.value = nil // it belongs to the caller
+	}
+	return nil, nil
+}
+
+// payload lets load create a key in the scratch keyspace, and returns its DUMP payload.
+func (d *StoredDecoder) payload(load func(*Space, *Call, *Key) error) (payload []byte, err error) {
 	if d.scratch == nil {
 		d.scratch = NewKeyspace(Layout{Shards: 1, Owners: 1, Databases: 1}).All()
 		d.scratch.AcceptCompressed()
 	}
 	s, call := d.scratch, Call{Marks: Unheard}
 	key := s.layout.Key(nil)
-	if err := s.loadBody(&call, &key, &body, 0); err != nil {
+	if err := load(s, &call, &key); err != nil {
 		return nil, damagedValue(err)
 	}
 	payload = s.locate(0, &key).payload(&d.enc)

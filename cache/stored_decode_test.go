@@ -16,7 +16,7 @@ import (
 
 // loadDecoded loads a file through a StoredDecoder, and so as ordinary items.
 func (c compressing) loadDecoded(file []byte) error {
-	options := rdb.Options{Containers: true, Modules: LoadsModule, Decode: new(StoredDecoder).Decode}
+	options := rdb.Options{Containers: true, Modules: LoadsModule, Decoder: new(StoredDecoder)}
 	in := rdb.NewReader(bytes.NewReader(file), options)
 	var items Items
 	for {

@@ -27,6 +27,8 @@ type StoredReader struct {
 	incomplete bool
 	db         int
 	key        []byte
+
+	model []byte // see Model
 }
 
 // Sibling returns a reader for a snapshot that is read interleaved with others. Siblings share identical dictionaries.
@@ -164,24 +166,32 @@ func (s *Space) loadRecord(c *Call, k *Key, body *dictsnapshot.Body, deadline Mi
 	if err != nil {
 		return err
 	}
-	st := s.store(k)
-	z := st.compression
-	flags, err := st.checkRecord(body.Form, &p)
-	if err != nil {
-		return err
+	return s.loadPiece(c, k, body.Form, p, deadline)
+}
+
+// loadPiece creates a key from a piece that decodes.
+func (s *Space) loadPiece(c *Call, k *Key, form dictsnapshot.Form, p dictsnapshot.Piece, deadline Millis) error {
+	flags, err := s.store(k).checkRecord(form, &p)
+	if err == nil {
+		s.putPiece(c, k, &p, flags, deadline)
 	}
+	return err
+}
+
+// putPiece creates a key from a valid piece.
+func (s *Space) putPiece(c *Call, k *Key, p *dictsnapshot.Piece, flags uint32, deadline Millis) {
+	z := s.store(k).compression
 	fits := z.hasSlotFor(p.Dictionary) && len(k.Bytes) <= bigKey
-	if p.Compressed && fits && z.hasSlotForUse(slotUseOf(&p)) {
-		z.arriving = p
+	if p.Compressed && fits && z.hasSlotForUse(slotUseOf(p)) {
+		z.arriving = *p
 		s.put(c, c.DB, k, value{b: p.Bytes, flags: flags}, deadline)
 		z.arriving = dictsnapshot.Piece{}
-		return nil
+		return
 	}
-	s.put(c, c.DB, k, value{b: z.rawPiece(&p), flags: flags}, deadline)
+	s.put(c, c.DB, k, value{b: z.rawPiece(p), flags: flags}, deadline)
 	if fits {
 		s.inherit(c.DB, k, p.Dictionary)
 	}
-	return nil
 }
 
 // checkRecord validates a value's structure, and returns its meta flags.

@@ -14,9 +14,15 @@ import (
 )
 
 func TestNewClusterTakesOverACompressedDump(t *testing.T) {
-	dump, err := os.ReadFile("../../testdata/dumps/compressed/all-types.rdb")
+	for _, name := range []string{"all-types.rdb", "blocks.rdb"} {
+		t.Run(name, func(t *testing.T) { takeOverCompressedDump(t, name) })
+	}
+}
+
+func takeOverCompressedDump(t *testing.T, name string) {
+	dump, err := os.ReadFile("../../testdata/dumps/compressed/" + name)
 	require.NoError(t, err)
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 4 << 20,
 			Snapshot: 16 << 20})
 		require.NoError(t, vfs.WriteFile(w.servers[0].disk, "dump.rdb", dump))

@@ -63,7 +63,7 @@ func NewReader(in io.Reader, size int64) *rdb.Reader { return rdb.NewReader(in, 
 
 func readerOptions(size int64) rdb.Options {
 	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true,
-		Decode: new(cache.StoredDecoder).Decode}
+		Decoder: new(cache.StoredDecoder)}
 }
 
 // unsupportedWrites maps write commands to the unsupported Redis type that they operate on. A command name is looked up

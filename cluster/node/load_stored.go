@@ -83,7 +83,7 @@ func (a *dumpLoader) endStored() (waits bool) {
 		a.node.ports.Logger.Info("loaded a snapshot with compressed values", "from", l.name, "keys", l.result.loaded,
 			"bytes", l.in.Offset())
 	}
-	l.parts[0] = &loadPart{adopts: true}
+	l.parts[0] = &loadPart{adopts: true, model: l.stored.Model()}
 	a.send(0)
 	return true
 }

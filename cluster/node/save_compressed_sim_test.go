@@ -21,9 +21,14 @@ import (
 	"duva/persist/vfs"
 )
 
-const compressedDumpPath = "../../testdata/dumps/compressed/all-types.rdb"
+// These files have the values of fillWithAllTypes. Release 1.1.0 wrote the first, and the second has version 1 of the
+// blocks.
+const (
+	compressedDumpPath = "../../testdata/dumps/compressed/all-types.rdb"
+	blockDumpPath      = "../../testdata/dumps/compressed/blocks.rdb"
+)
 
-var createCompressedDump = flag.Bool("create-compressed-dump", false, "write "+compressedDumpPath+" if it is missing")
+var createCompressedDump = flag.Bool("create-compressed-dump", false, "write "+blockDumpPath+" if it is missing")
 
 var savesCompressed = words("--compression yes --save-compressed yes --shards 4")
 
@@ -81,7 +86,7 @@ func itemTypes(t *testing.T, w *nodetest.World) map[rdb.Type]int {
 	counts := map[rdb.Type]int{}
 	for e, err := in.Next(); err != io.EOF; e, err = in.Next() {
 		require.NoError(t, err)
-		if e.Kind == rdb.KindItem {
+		if e.Kind == rdb.KindItem || e.Kind == rdb.KindBlock {
 			counts[e.Type]++
 		}
 	}
@@ -102,7 +107,8 @@ func TestACompressedDumpRestoresAllTypes(t *testing.T) {
 			reads := fillWithAllTypes(t, w, d)
 			saveAndRestart(t, w)
 			types := itemTypes(t, w)
-			assert.Greater(t, types[rdb.TypeStored], 1450)
+			assert.NotZero(t, types[rdb.TypeBlock])
+			assert.Less(t, types[rdb.TypeStored]+types[rdb.TypeString], 50, "most keys are in blocks")
 			assert.NotZero(t, types[rdb.TypeStoredPart])
 			got := repliesTo(w.Direct(), reads)
 
@@ -110,7 +116,7 @@ func TestACompressedDumpRestoresAllTypes(t *testing.T) {
 			expectReplies(t, d, "CONFIG SET save-compressed no => +OK")
 			saveAndRestart(t, w)
 			for typ := range maps.Keys(itemTypes(t, w)) {
-				assert.False(t, typ.Stored(), "the way back to Redis and to 1.0")
+				assert.False(t, typ.Stored() || typ == rdb.TypeBlock, "the way back to Redis and to earlier releases")
 			}
 			d = w.Direct()
 			assert.Equal(t, got, repliesTo(d, reads))
@@ -122,23 +128,23 @@ func TestACompressedDumpRestoresAllTypes(t *testing.T) {
 	}
 }
 
-func TestTheCompressedDumpOfRelease110LoadsWhole(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: savesCompressed}, func(t *testing.T, w *nodetest.World) {
+func TestCompressedDumpsOfEachVersionLoadWhole(t *testing.T) {
+	settings := append(words("--maxmemory 50mb --maxmemory-policy allkeys-lhd"), savesCompressed...)
+	nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
 		reads := fillWithAllTypes(t, w, d)
-		if _, err := os.Stat(compressedDumpPath); err != nil && *createCompressedDump {
+		if _, err := os.Stat(blockDumpPath); err != nil && *createCompressedDump {
 			expectReplies(t, d, "SAVE => +OK")
-			file, _ := w.Disk.Seen().Bytes("dump.rdb")
-			require.NoError(t, os.WriteFile(compressedDumpPath, file, 0o644))
+			require.NoError(t, os.WriteFile(blockDumpPath, savedFile(w), 0o644))
 		}
 		want, keys := repliesTo(d, reads), d.Int("DBSIZE")
-		file, err := os.ReadFile(compressedDumpPath)
-		require.NoError(t, err)
-		restartFrom(t, w, file)
-		require.NoError(t, w.LoadError)
-		d = w.Direct()
-		assert.Equal(t, keys, d.Int("DBSIZE"))
-		assert.Equal(t, want, repliesTo(d, reads))
+		for _, path := range []string{compressedDumpPath, blockDumpPath} {
+			restartFrom(t, w, readDump(t, path))
+			require.NoError(t, w.LoadError)
+			d = w.Direct()
+			assert.Equal(t, keys, d.Int("DBSIZE"))
+			assert.Equal(t, want, repliesTo(d, reads))
+		}
 	})
 }
 
@@ -166,10 +172,9 @@ func TestExpiredValuesStillProvideTheirDictionaries(t *testing.T) {
 }
 
 func TestADamagedCompressedDumpIsRefusedAndLeftAlone(t *testing.T) {
-	intact, err := os.ReadFile(compressedDumpPath)
-	require.NoError(t, err)
+	intact := [][]byte{readDump(t, compressedDumpPath), readDump(t, blockDumpPath), readDump(t, blockDumpPath)}
 	nodetest.Run(t, nodetest.Options{Seeds: 10, Settings: savesCompressed}, func(t *testing.T, w *nodetest.World) {
-		file := bytes.Clone(intact)
+		file := bytes.Clone(intact[w.Rand.IntN(len(intact))])
 		if at := 100 + w.Rand.IntN(len(file)-110); w.OneIn(3) {
 			file = file[:at]
 		} else {

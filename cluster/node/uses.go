@@ -34,16 +34,6 @@ func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	return cut
 }
 
-// portableUse reduces a use recorded under the LHD (least hit density) policy to its idle time. Redis writes only one
-// idle time or frequency opcode before a key, and some RDB readers rely on that. The idle time preserves the access
-// order, which is what the policy's guarantees depend on.
-func portableUse(use rdb.Use) rdb.Use {
-	if use.HasTicks {
-		return rdb.Use{Idle: use.Idle, HasIdle: true}
-	}
-	return use
-}
-
 // mixedUsesVersion is the release whose RDB files, under LHD, store a frequency instead of an idle time for some keys.
 const mixedUsesVersion = "0.9.0"
 

@@ -67,11 +67,16 @@ func AppendAux(dst []byte, name, value string) []byte {
 
 // appendKey appends the parts of an item that come before its value.
 func (e *Encoder) appendKey(dst, key []byte, t Type, deadline int64) []byte {
+	dst = AppendPreamble(dst, deadline, e.Use)
+	return e.appendString(append(dst, byte(e.written(t))), key)
+}
+
+// AppendPreamble appends the parts of an item that come before its Event.Offset.
+func AppendPreamble(dst []byte, deadline int64, use Use) []byte {
 	if deadline != 0 {
 		dst = binary.LittleEndian.AppendUint64(append(dst, opExpireMillis), uint64(deadline))
 	}
-	dst = e.Use.appendTo(dst)
-	return e.appendString(append(dst, byte(e.written(t))), key)
+	return use.appendTo(dst)
 }
 
 // appendString appends a string in its shortest form.

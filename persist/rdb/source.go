@@ -320,18 +320,28 @@ func (s *source) own(n uint64) ([]byte, error) {
 		if len(own) == cap(own) {
 			own = append(make([]byte, 0, min(n, 2*uint64(cap(own)))), own...)
 		}
-		room := own[len(own):cap(own)]
-		k := copy(room, s.buf[s.from:s.to])
+		if err := s.readFull(own[len(own):cap(own)]); err != nil {
+			return nil, err
+		}
+		own = own[:cap(own)]
+	}
+	return own, nil
+}
+
+// readFull fills p, whose bytes are not included in the current part.
+func (s *source) readFull(p []byte) error {
+	for len(p) > 0 {
+		k := copy(p, s.buf[s.from:s.to])
 		s.drop(k)
 		if k == 0 {
 			var err error
-			if k, err = s.direct(room); err != nil {
-				return nil, err
+			if k, err = s.direct(p); err != nil {
+				return err
 			}
 		}
-		own = own[:len(own)+k]
+		p = p[k:]
 	}
-	return own, nil
+	return nil
 }
 
 // drop consumes n buffered bytes and removes them from the current part, by moving the part's earlier bytes over them.

@@ -15,6 +15,16 @@ type Use struct {
 	HasTicks bool
 }
 
+// Portable reduces a use recorded under the LHD (least hit density) policy to its idle time. Redis writes only one
+// idle time or frequency opcode before a key, and some RDB readers rely on that. The idle time preserves the access
+// order, which is what the policy's guarantees depend on.
+func (u Use) Portable() Use {
+	if u.HasTicks {
+		return Use{Idle: u.Idle, HasIdle: true}
+	}
+	return u
+}
+
 // appendTo appends the idle time and frequency opcodes, which go between an item's expiration time and its type.
 func (u Use) appendTo(dst []byte) []byte {
 	if u.HasIdle && u.HasTicks {

@@ -19,13 +19,13 @@ const (
 	xfsMagic  = 0x58465342
 )
 
-// openDirect reopens f for direct writes. It returns nil if that is not possible.
+// openDirect reopens f for direct I/O, with the given flags. It returns nil if that is not possible.
 func openDirect(f *os.File, flags int) *os.File {
 	var info syscall.Statfs_t
 	if syscall.Fstatfs(int(f.Fd()), &info) != nil || info.Type != ext4Magic && info.Type != xfsMagic {
 		return nil
 	}
-	direct, _ := os.OpenFile("/proc/self/fd/"+strconv.Itoa(int(f.Fd())), os.O_WRONLY|syscall.O_DIRECT|flags, 0)
+	direct, _ := os.OpenFile("/proc/self/fd/"+strconv.Itoa(int(f.Fd())), syscall.O_DIRECT|flags, 0)
 	return direct
 }
 
@@ -40,7 +40,7 @@ func zeroDirectly(f *os.File, at, end int64) int64 {
 	if at%directBlock != 0 || end-at < directBlock {
 		return at
 	}
-	direct := openDirect(f, 0)
+	direct := openDirect(f, os.O_WRONLY)
 	if direct == nil {
 		return at
 	}
@@ -60,7 +60,7 @@ func (f osFile) writeDirectly(p []byte, off int64) (errno syscall.Errno, ok bool
 	if len(p) == 0 || (int64(len(p))|off)%directBlock != 0 || off < 0 || off+int64(len(p)) > f.allocated.Load() {
 		return 0, false
 	}
-	f.direct.open.Do(func() { f.direct.file = openDirect(f.File, syscall.O_DSYNC) })
+	f.direct.open.Do(func() { f.direct.file = openDirect(f.File, os.O_WRONLY|syscall.O_DSYNC) })
 	if f.direct.file == nil {
 		return 0, false
 	}

@@ -109,14 +109,20 @@ func (b *Body) Next() (Piece, error) {
 	if !p.Compressed {
 		return p, nil
 	}
+	err := p.Check()
+	return p, err
+}
+
+// Check validates a compressed piece, so that it is guaranteed to decode. It also removes the padding.
+func (p *Piece) Check() error {
 	if p.Dictionary == nil {
-		return Piece{}, errors.New("compressed bytes have no dictionary")
+		return errors.New("compressed bytes have no dictionary")
 	}
 	var ok bool
 	if p.Bytes, ok = p.Codec().Check(p.Bytes, p.RawLength); !ok {
-		return Piece{}, errors.New("compressed bytes do not suit their dictionary")
+		return errors.New("compressed bytes do not suit their dictionary")
 	}
-	return p, nil
+	return nil
 }
 
 func (b *Body) next() Piece {
@@ -158,6 +164,20 @@ func (in *input) number(limit int) int {
 	}
 	in.rest = in.rest[size:]
 	return int(n)
+}
+
+func (in *input) byte() byte {
+	if b := in.bytes(1); b != nil {
+		return b[0]
+	}
+	return 0
+}
+
+func (in *input) uint64() uint64 {
+	if b := in.bytes(8); b != nil {
+		return binary.LittleEndian.Uint64(b)
+	}
+	return 0
 }
 
 func (in *input) bytes(n int) (b []byte) {

@@ -1,6 +1,6 @@
-// Package dictsnapshot defines the format of compressed values in snapshots. A node writes and loads them exactly as
-// they are in memory, so it doesn't have to recompress them. With save-compressed, dump.rdb uses this format too.
-// Backups never do.
+// Package dictsnapshot defines the format of compressed values in snapshots, and in a dump.rdb that was written with
+// save-compressed. A node writes and loads them without decoding them, so it doesn't have to recompress them. Backups
+// never use this format.
 //
 // # Format
 //
@@ -34,10 +34,39 @@
 // Changing any of these formats requires a new Version and a new feature level, and the old version must stay readable.
 // The files in cache/testdata/stored test that.
 //
+// # Blocks
+//
+// A dump has most keys in blocks of about 64 KiB. A block is an item of type rdb.TypeBlock, with an empty key and a
+// CRC-32C. Its keys belong to one shard and one database, and are in the order of the writer's hash table. The loader
+// passes it to a shard actor without parsing it. The database and the origin marks of the keys come from the preceding
+// RDB fields, as they do for any item.
+//
+//	block       | head | BlockVersion | kind | shards | shard | policy | number of records | body |
+//
+//	Records     | record | record | ...
+//	record      | flags (1) | deadline (8)? | idle seconds? | frequency (1)? | age (2), class (1)? |
+//	            | dictionary (1), raw length? | key length | length | key | bytes |
+//	flags       | compressed | converted | age | frequency | idle | deadline | Form (2 bits) |     highest bit first
+//
+//	Placement   | hash key (16) |                                       the first block of a dump
+//	Model       | counts | age (2) | age (2) | ...                      one age for each step of lhd.Turnover
+//	History     | hash mark (8) | all slots (4) | first slot (4) | slot (4) | slot (4) | ...
+//
+// Numbers with a size are little-endian. A field with a question mark is present if its flag is set. The head has one
+// reference for each number that a record can give as its dictionary. [Block] and [Record] explain the other fields.
+// Package lhd defines classes, counts and slots, and policy is its StoredVersion.
+//
+// A record holds a raw string, or a compressed String, Document or SmallHash. Any other value is an ordinary item
+// between the blocks, and so is a key that changed during the save. A new data type therefore needs no new version.
+// Neither does a new hash function, table layout or eviction policy: the loader hashes every key itself, and all blocks
+// other than Records are hints that it may ignore. testdata/dumps/compressed has a file of each version.
+//
 // # Design
 //
 // Commands trust the bytes in memory, so the loader validates every symbol of every piece, and the structure of every
-// value other than a string, even if the checksum matched.
+// value other than a string, even if the checksum matched. That takes longer than the rest of a load, so the one
+// exception is the records in the server's own dump, where the checksum is enough. Their lengths are still checked.
+// Hints are also taken only from that file, because whoever knows the hash key can create colliding keys.
 //
 // A file does not record which dictionary to use for which keys. The trainer works that out from the loaded values.
 package dictsnapshot

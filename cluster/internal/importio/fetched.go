@@ -6,8 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
-	"strings"
 
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
@@ -20,7 +18,7 @@ import (
 func OwnData(cfg *config.Config) string {
 	dump := dumpPath(cfg)
 	_, err := os.Lstat(dump)
-	if !errors.Is(err, fs.ErrNotExist) && !isFetched(cfg, stampOf(dump)) {
+	if !errors.Is(err, fs.ErrNotExist) && !datadir.IsFetched(vfs.OS(cfg.Dir), stampOf(dump)) {
 		return "the file " + cfg.DBFilename
 	}
 	ofRedis, _, err := FindAppendOnly(cfg, false)
@@ -28,12 +26,6 @@ func OwnData(cfg *config.Config) string {
 		return "append-only files of Redis"
 	}
 	return ""
-}
-
-// isFetched reports whether FetchDump wrote the file with the given stamp. If datadir.Fetched is missing, it wrote none.
-func isFetched(cfg *config.Config, stamp string) bool {
-	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10)
-	return stamp != "" && slices.Contains(strings.Split(string(noted), "\n"), stamp)
 }
 
 // FetchDump installs a backup, which fetch writes, as the RDB file of a server that has no OwnData. datadir.Fetched

@@ -9,6 +9,7 @@ import (
 
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
+	"duva/persist/vfs"
 )
 
 // If a directory has this server's keys as well as Redis files that it has never seen, either may have writes that the
@@ -32,7 +33,7 @@ func checkRivals(cfg *config.Config, logged bool) error {
 	if a.name != "" && !a.isTaken(t) && !a.wasPassedOver(t) {
 		theirs = append(theirs, a.name)
 	}
-	if stamp != "" && stamp != t.dump && !isFetched(cfg, stamp) && looksLikeDump(dumpPath(cfg)) {
+	if stamp != "" && stamp != t.dump && !datadir.IsFetched(vfs.OS(cfg.Dir), stamp) && looksLikeDump(dumpPath(cfg)) {
 		theirs = append(theirs, cfg.DBFilename)
 	}
 	if len(theirs) == 0 {

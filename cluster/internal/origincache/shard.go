@@ -59,7 +59,7 @@ func (s *Shard) Sweep(now cache.Millis) {
 // NoteItems registers the origin values among the items that the actor has just created from an RDB file or snapshot.
 // They need the same health checks and maintenance as values that this process loaded.
 func (s *Shard) NoteItems(items *cache.Items) {
-	for i := items.Cursor(); s.loader != nil && i.Next(); {
+	for i := items.Keys(); s.loader != nil && i.Next(); {
 		if id := s.loader.table.Line(i.Key); id >= 0 && i.DB == 0 && i.Loaded {
 			s.engine.origins[id].noteCached(i.Key, i.Deadline)
 			if looksEdited(i.Deadline, i.Firm) {

@@ -28,7 +28,7 @@ func SurveyFile(in io.Reader, size int64) (*Survey, error) {
 
 func (s *Survey) readFile(in io.Reader, size int64) error {
 	o := rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true, SkipAbove: LongestString,
-		Decode: new(cache.StoredDecoder).Decode}
+		Decoder: new(cache.StoredDecoder)}
 	f := fileSurvey{Survey: s, reader: rdb.NewReader(in, o), databases: map[int]*Database{}}
 	for {
 		skipped := f.reader.Skipped()

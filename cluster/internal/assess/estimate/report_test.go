@@ -192,12 +192,15 @@ func TestOnlyALargeRDBFileGetsAdviceOnSaving(t *testing.T) {
 }
 
 func TestADumpWithCompressedValuesIsAssessed(t *testing.T) {
-	file, err := os.Open("../../../../testdata/dumps/compressed/all-types.rdb")
-	require.NoError(t, err)
-	defer file.Close()
-	s, err := SurveyFile(file, 0)
-	require.NoError(t, err)
-	assert.EqualValues(t, 1510, s.source.Databases[0].keys)
+	var s *Survey
+	for _, name := range []string{"all-types.rdb", "blocks.rdb"} {
+		file, err := os.Open("../../../../testdata/dumps/compressed/" + name)
+		require.NoError(t, err)
+		defer file.Close()
+		s, err = SurveyFile(file, 0)
+		require.NoError(t, err)
+		assert.EqualValues(t, 1510, s.source.Databases[0].keys)
+	}
 
 	s.source.limit = 8 << 30
 	r := estimate(t, s)

@@ -10,7 +10,8 @@ import (
 )
 
 // decompress copies an RDB file, converting any values that the save-compressed setting left compressed to the standard
-// format. Everything else is copied byte for byte. A checksum would become invalid, so the file must not have one.
+// format. It drops the hints that only Duva uses, and copies everything else byte for byte. A checksum would become
+// invalid, so the file must not have one.
 func decompress(w io.Writer, file io.Reader, useLZF bool) error {
 	return reencode(w, file, rdb.Encoder{Compress: useLZF}, func(*rdb.Event) bool { return false })
 }
@@ -20,15 +21,10 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 	var (
 		original bytes.Buffer // read from the file, but not yet copied or replaced
 		consumed int64
-		decoder  cache.StoredDecoder
-		decoded  bool
+		decoder  notingDecoder
 		item     []byte
 	)
-	decode := func(e *rdb.Event) ([]byte, error) {
-		decoded = true
-		return decoder.Decode(e)
-	}
-	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decode: decode}
+	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decoder: &decoder}
 	in := rdb.NewReader(io.TeeReader(file, &original), options)
 	consume := func() []byte { // returns the bytes parsed since the last call
 		length := in.Offset() - consumed
@@ -37,17 +33,24 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 	}
 	out := bufio.NewWriter(w) // write errors are sticky, so only Flush is checked
 	for {
-		decoded = false
+		decoder.used = false
 		e, err := in.Next()
 		switch {
 		case err == io.EOF:
 			return out.Flush()
 		case err != nil:
-		case decoded || selected(&e):
+		case e.Kind == rdb.KindBlock: // its keys follow
+			consume()
+		case decoder.used || selected(&e):
 			item, err = appendItem(item[:0], &enc, in, &e)
 			consume()
 			_, _ = out.Write(item)
 		default:
+			if e.Use.HasTicks {
+				original.Next(int(e.Offset - consumed))
+				consumed = e.Offset
+				_, _ = out.Write(rdb.AppendPreamble(item[:0], e.Deadline, e.Use.Portable()))
+			}
 			err = visitElements(in, func(rdb.Element) { _, _ = out.Write(consume()) })
 			_, _ = out.Write(consume())
 		}
@@ -57,9 +60,28 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 	}
 }
 
+// notingDecoder notes when it has produced an item.
+type notingDecoder struct {
+	cache.StoredDecoder
+	used bool
+}
+
+// Decode implements rdb.Decoder.
+func (d *notingDecoder) Decode(e *rdb.Event) ([]byte, error) {
+	d.used = true
+	return d.StoredDecoder.Decode(e)
+}
+
+// NextInBlock implements rdb.Decoder.
+func (d *notingDecoder) NextInBlock(e *rdb.Event) ([]byte, error) {
+	payload, err := d.StoredDecoder.NextInBlock(e)
+	d.used = err == nil
+	return payload, err
+}
+
 // appendItem encodes e, the item that the reader has just returned.
 func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]byte, error) {
-	enc.Use = e.Use
+	enc.Use = e.Use.Portable()
 	switch {
 	case e.Module != nil:
 		return enc.AppendModule(dst, e.Key, e.Module, e.Deadline), nil

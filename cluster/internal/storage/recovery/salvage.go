@@ -15,7 +15,8 @@ import (
 
 // A damaged RDB file is salvaged in three ways, none of which modifies it. A single flipped bit is located from the
 // file's checksum and corrected, even if it is in a length field or a compression dictionary. For other damage, each
-// compressed value with a bad checksum is skipped. If the next item cannot be found, the rest of the file is ignored.
+// compressed value or block of keys with a bad checksum is skipped. If the next item cannot be found, the rest of the
+// file is ignored.
 
 // maxNamed is the number of lost keys that the report lists for each file. The rest are only counted.
 const maxNamed = 1000
@@ -43,7 +44,7 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 		r.problem("%s in %s was left out, because it or its compression dictionary is damaged", key, name)
 	}
 	if more := s.lost - len(s.named); more > 0 {
-		r.problem("%d more keys in %s were left out", more, name)
+		r.problem("%d more keys or blocks of keys in %s were left out", more, name)
 	}
 	switch {
 	case errors.Is(s.damage, rdb.ErrChecksum):
@@ -112,8 +113,9 @@ func (d dump) survey(p *progress) survey {
 		case e.Type == rdb.TypeStoredPart:
 			open = append(open, e.Offset)
 			continue
-		case e.Type == rdb.TypeStored:
+		case e.Type == rdb.TypeStored || e.Kind == rdb.KindBlock:
 			open, aligned = nil, true
+			read.keys += int64(in.item.BlockKeys())
 		}
 		read.bytes = in.Offset()
 		if e.Kind == rdb.KindItem {
@@ -135,6 +137,9 @@ func (s *survey) lose(e *rdb.Event, earlier []int64) {
 		s.beforeLoss = s.usable
 	}
 	key := fmt.Sprintf("key %.1000q of database %d", e.Key, e.DB)
+	if e.Type == rdb.TypeBlock { // the names of its keys can't be trusted
+		key = fmt.Sprintf("the block of keys at offset %d", e.Offset)
+	}
 	if key == s.lastLost {
 		return
 	}
@@ -188,14 +193,17 @@ func (f *lossFilter) advance() error {
 		return err
 	}
 	length := f.in.Offset() - from
-	if e.Kind != rdb.KindLoss && !e.Type.Stored() {
+	if e.Kind != rdb.KindLoss && e.Kind != rdb.KindBlock && !e.Type.Stored() {
 		f.part = io.LimitedReader{R: f.original, N: length}
 		return nil
 	}
+	var item []byte
 	if c := f.in.item.Cursor(); !f.orphans[e.Offset] && c.Next() {
-		item := f.stored.Append(nil, &rdb.Encoder{Use: e.Use}, &c)
-		f.part = io.LimitedReader{R: bytes.NewReader(item), N: int64(len(item))}
+		item = f.stored.Append(nil, &rdb.Encoder{Use: e.Use}, &c)
+	} else if f.in.item.BlockKeys() > 0 {
+		item = f.stored.AppendBlock(nil, &f.in.item)
 	}
+	f.part = io.LimitedReader{R: bytes.NewReader(item), N: int64(len(item))}
 	_, err = f.original.Discard(int(length))
 	return err
 }
@@ -204,7 +212,7 @@ func (f *lossFilter) advance() error {
 type partReader struct {
 	*rdb.Reader
 	stored cache.StoredReader
-	item   cache.Items // holds the last part, if that was a usable compressed item
+	item   cache.Items // holds the last part, if that was a usable compressed item or block
 }
 
 func (d dump) parts(content io.Reader) *partReader {
@@ -212,12 +220,24 @@ func (d dump) parts(content io.Reader) *partReader {
 	return &partReader{Reader: rdb.NewReader(content, o)}
 }
 
+// hold puts a compressed item or a block in r.item.
+func (r *partReader) hold(e *rdb.Event) error {
+	switch {
+	case e.Kind == rdb.KindBlock:
+		whole := cache.Layout{Shards: 1, Owners: 1}
+		return r.stored.AddBlock(e, cache.BlockSource{}, &whole, func(int) *cache.Items { return &r.item })
+	case e.Type.Stored():
+		return r.stored.Add(&r.item, e)
+	}
+	return nil
+}
+
 // next reads a part with all its elements. A compressed item is returned as KindLoss if it is damaged or depends on a
 // lost item.
 func (r *partReader) next() (rdb.Event, error) {
 	r.item.Clear()
 	e, err := r.Next()
-	if e.Kind == rdb.KindLoss || e.Type.Stored() && r.stored.Add(&r.item, &e) != nil {
+	if e.Kind == rdb.KindLoss || r.hold(&e) != nil {
 		e.Kind = rdb.KindLoss
 		r.stored.Skip()
 	}

@@ -23,11 +23,11 @@ import (
 )
 
 // TestGoroutinesStartInFewPlaces checks go statements, because the simulator cannot control goroutines
-// outside the actor runtime. The exceptions are sockets, the log, changes of the Go runtime, and daemon, which waits
-// for signals.
+// outside the actor runtime. The exceptions are sockets, the log, real files, changes of the Go runtime, and daemon,
+// which waits for signals.
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
 	simtest.Slow(t)
-	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|cluster/(daemon|machine|netio(/internal/.+)?)|` +
+	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|persist/vfs|cluster/(daemon|machine|netio(/internal/.+)?)|` +
 		`cluster/internal/(storage/(backup/.+|undelete)|console|origincache/driver(/.+)?|importio|outbound))$`)
 	var elsewhere []string
 	for _, s := range sources(t) {

@@ -1,0 +1,269 @@
+package cache
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"duva/cache/internal/dictsnapshot"
+	"duva/cache/internal/lhd"
+	"duva/cache/internal/prefetch"
+	"duva/persist/rdb"
+)
+
+var (
+	errEmptyBlock = errors.New("it has no records")
+	errOtherShard = errors.New("it is in a block of another shard")
+	errTwice      = errors.New("it is in the file twice")
+)
+
+func damagedBlock(cause error) error { return fmt.Errorf("cannot load a block of keys: %w", cause) }
+
+// AddBlock copies the block in an event of kind rdb.KindBlock to the Items of the owners that must load it. It gets
+// those from itemsOf, and they must not have a block yet. The records are validated later, by Space.Load.
+func (r *StoredReader) AddBlock(e *rdb.Event, from BlockSource, layout *Layout, itemsOf func(owner int) *Items) error {
+	b, err := r.heads.Block(e.Value)
+	if err == nil && r.incomplete {
+		err = errStoredParts
+	}
+	if err != nil {
+		return damagedBlock(err)
+	}
+	// blockOf returns an owner's block, to which the caller adds the content.
+	blockOf := func(owner int) *itemBlock {
+		to := &itemsOf(owner).block
+		if len(to.Body) == 0 {
+			to.Kind, to.Policy, to.BlockSource, to.db = b.Kind, b.Policy, from, e.DB
+			to.Dictionaries = append(to.Dictionaries[:0], b.Dictionaries...)
+		}
+		return to
+	}
+	addWhole := func(owner int) {
+		to := blockOf(owner)
+		to.Count, to.Body = b.Count, append(to.Body, b.Body...)
+	}
+	switch usable := from.Trusted && b.Policy == lhd.StoredVersion; {
+	case b.Kind == dictsnapshot.Model && usable:
+		r.model = bytes.Clone(b.Body)
+	case b.Kind == dictsnapshot.History && usable && b.Shards == layout.Owners:
+		addWhole(b.Shard)
+	case b.Kind != dictsnapshot.Records:
+	case b.Count == 0 || len(b.Body) == 0:
+		return damagedBlock(errEmptyBlock)
+	case layout.Owners == 1:
+		addWhole(0)
+	case b.Shards == layout.Shards && layout.splits == nil:
+		addWhole(layout.Owner(b.Shard))
+	default:
+		var record dictsnapshot.Record
+		records := b.Records()
+		for records.Next(&record) {
+			blockOf(layout.Owner(layout.Shard(layout.Slot(record.Key)))).Add(&record)
+		}
+		if err := records.Err(); err != nil {
+			return damagedBlock(err)
+		}
+	}
+	return nil
+}
+
+// Expired returns the number of keys that Space.Load has skipped because of BlockSource.ExpiredBy. Len includes them.
+func (l *Items) Expired() int { return l.block.expired }
+
+func (b *itemBlock) skips(r *dictsnapshot.Record) bool {
+	return r.Deadline != 0 && r.Deadline <= b.ExpiredBy
+}
+
+// Keys is like Cursor, but also visits the keys that Space.Load has created from the block. They have the type
+// rdb.TypeBlock, and no value.
+func (l *Items) Keys() Cursor {
+	c := l.Cursor()
+	c.block, c.records = &l.block, l.block.Records()
+	return c
+}
+
+// nextRecord implements Next for the keys in the block.
+func (c *Cursor) nextRecord() bool {
+	var r dictsnapshot.Record
+	for c.records.Next(&r) {
+		if b := c.block; !b.skips(&r) {
+			*c = Cursor{DB: b.db, Key: r.Key, Deadline: r.Deadline, Type: rdb.TypeBlock, Loaded: b.Loaded, Firm: b.Firm,
+				Use: r.Use, block: b, records: c.records}
+			return true
+		}
+	}
+	return false
+}
+
+// blockLoad is the state of a store while it loads a block.
+type blockLoad struct {
+	_ [lineBytes]byte // other owners are writing to theirs
+
+	block   *itemBlock
+	useTime UseTime
+	call    Call
+	records [loadGroup]dictsnapshot.Record
+	keys    [loadGroup]Key
+	slots   [dictionarySlots]uint16 // by Record.Number: the store's dictionary slot plus 1, or 0 if it isn't known yet
+
+	_ [lineBytes]byte
+}
+
+// loadGroup is the number of records whose pages are fetched together.
+const loadGroup = 16
+
+// loadBlock implements Load for a block. The Space must have a single owner, and must accept compressed values.
+func (s *Space) loadBlock(l *Items, now Millis) error {
+	b, st := &l.block, s.stores[0]
+	if b.Kind == dictsnapshot.History {
+		st.loadHistory(b.Body)
+		return nil
+	}
+	if st.overdrawn() {
+		return fmt.Errorf("database %d: %w", b.db, errOverdrawn)
+	}
+	z := st.compression
+	z.learning.noteLoad()
+	z.warm.blind = true
+	defer func() { z.warm.blind = false }()
+	l.anyFirm = l.anyFirm || b.Firm
+	w := &blockLoad{block: b, useTime: l.UseTime, call: Call{DB: b.db, Now: now, Marks: Unheard}}
+	for records := b.Records(); ; {
+		n := w.readGroup(s, &records)
+		if n == 0 {
+			if err := records.Err(); err != nil {
+				return damagedBlock(err)
+			}
+			return nil
+		}
+		for i := range n {
+			if err := w.load(s, &w.keys[i], &w.records[i]); err != nil {
+				return fmt.Errorf("key %q in database %d: %w", shown(w.keys[i].Bytes, shownKey), b.db, err)
+			}
+		}
+	}
+}
+
+// readGroup reads the next records that have not expired, and returns their number.
+func (w *blockLoad) readGroup(s *Space, records *dictsnapshot.RecordReader) (n int) {
+	for n < loadGroup && records.Next(&w.records[n]) {
+		if r := &w.records[n]; w.block.skips(r) {
+			w.block.expired++
+		} else {
+			s.layout.SetKey(&w.keys[n], r.Key)
+			n++
+		}
+	}
+	prefetch.Slice(records.Unread(loadGroup * 2 * lineBytes)) // another core has written the block
+	w.prefetchPages(s, w.keys[:n])
+	return n
+}
+
+// prefetchPages requests the memory that inserting the keys will change. That matters if they don't arrive in the order
+// of the pages, because the file has another hash key.
+func (w *blockLoad) prefetchPages(s *Space, keys []Key) {
+	if len(keys) == 0 || s.first(&keys[0]) == nil {
+		return
+	}
+	d := s.first(&keys[0]).home(w.call.DB, &keys[0]).dict(w.call.DB) // a block usually has the keys of one dict
+	if d == nil || len(d.dir) == 0 || d.pageOf(keys[0].Hash) == d.pageOf(keys[len(keys)-1].Hash) {
+		return
+	}
+	st := d.st
+	for i := range keys {
+		pn := d.pageOf(keys[i].Hash)
+		prefetch.Value(&st.pages.at(pn).control)
+		prefetch.Value(st.head(pn))
+		prefetch.Value(st.minimum(pn))
+	}
+	for i := range keys {
+		pn := d.pageOf(keys[i].Hash)
+		at, _ := st.pages.at(pn).vacant(home(keys[i].Hash))
+		prefetch.Value(&st.pages.at(pn).places[at])
+		if n := st.head(pn).deadlines; n != 0 {
+			prefetch.Value(&st.deadlines.at(n - 1)[at])
+		}
+	}
+}
+
+// load creates the key of a record.
+func (w *blockLoad) load(s *Space, k *Key, r *dictsnapshot.Record) (err error) {
+	c, sh := &w.call, s.first(k)
+	if sh == nil {
+		return errOtherShard
+	}
+	st, d := sh.st, sh.home(c.DB, k).need(c.DB)
+	if _, _, exists := d.find(k.Hash, k.Bytes); exists {
+		return errTwice
+	}
+	if !s.admits(c.DB, k, 1) {
+		return errors.New(errCrowded)
+	}
+	c.bringsUse = st.takesUse(r.Use)
+	var it item
+	if r.Compressed {
+		if it, err = w.loadCompressed(s, d, k, r); err != nil {
+			return damagedValue(err)
+		}
+	} else {
+		v := st.text(r.Bytes)
+		v.keep = false // the block's memory is reused
+		s.put(c, c.DB, k, v, r.Deadline)
+		it = s.locate(c.DB, k)
+	}
+	if c.bringsUse {
+		st.setUse(it, r.Use, w.useTime, c.Now)
+	}
+	if l := st.lhd; l != nil && r.Use.HasTicks && w.block.Policy == lhd.StoredVersion {
+		l.setState(it.s, lhd.FromStored(r.Class, uint32(r.Use.Ticks), l.shared.tick()))
+	}
+	if st.curve.Tracks(k.Hash) {
+		s.trackWrite(c, k)
+	}
+	return nil
+}
+
+// formKinds has the kind of the value for each form that a record can have.
+var formKinds = [...]Kind{dictsnapshot.String: KindString, dictsnapshot.Document: kindModule, dictsnapshot.SmallHash: KindHash}
+
+// loadCompressed creates a key that is not in its dict yet, from a compressed record.
+func (w *blockLoad) loadCompressed(s *Space, d *dict, k *Key, r *dictsnapshot.Record) (it item, err error) {
+	c, st, z := &w.call, d.st, d.st.compression
+	flags := uint32(formKinds[r.Form])
+	if !w.block.Trusted {
+		if err = r.Check(); err == nil {
+			flags, err = st.checkRecord(r.Form, &r.Piece)
+		}
+		if err != nil {
+			return item{}, err
+		}
+	}
+	if r.Converted {
+		flags |= metaRaw
+	}
+	slot := &w.slots[uint8(r.Number)]
+	// Without a use, or with an order for scripts, a new key needs more of what Space.put does.
+	simple := (c.bringsUse || st.lhd == nil && !st.lfu) && d.order == nil
+	if simple && *slot == 0 && z.hasSlotFor(r.Dictionary) {
+		if number, ok := z.numberOf(r.Dictionary); ok {
+			*slot = uint16(number) + 1
+		}
+	}
+	if !simple || *slot == 0 {
+		s.putPiece(c, k, &r.Piece, flags, r.Deadline)
+		st.endDecoding()
+		return s.locate(c.DB, k), nil
+	}
+	it = d.item(d.insert(k.Hash))
+	it.s.ref, it.s.meta = st.newCompressedIn(int(*slot-1), k.Bytes, r.Bytes, r.RawLength), flags
+	it.adopt()
+	if !c.bringsUse {
+		it.s.setClock(st.stamp(c.Now))
+	}
+	if r.Deadline != 0 {
+		d.setDeadline(it.pn, it.i, r.Deadline)
+	}
+	st.changes++
+	s.changedIn(c, c.DB, k)
+	return it, nil
+}
