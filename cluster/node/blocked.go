@@ -238,6 +238,7 @@ func (n *Node) serve(first *cache.Call) {
 	for i := 0; i < len(filled); {
 		p, key := filled[i].Next(n.all, last.Now)
 		if p == nil || n.popsThrough(p, key) { // see wake
+			filled[i] = nil // a later BLMOVE may fill it again
 			i++
 			continue
 		}

@@ -254,6 +254,21 @@ func TestAnElementPassesThroughARingOfWaitingClients(t *testing.T) { // conv:B5
 	})
 }
 
+// A transaction fills two lists. The first one is empty again when a BLMOVE from the second one refills it.
+func TestAMoveServesAListThatWasServedBefore(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Node: lateOwners, Seeds: 2}, func(t *testing.T, w *nodetest.World) {
+		var all []*nodetest.Pipeline
+		for _, command := range []string{"BLPOP a 5", "BLPOP a 5", "BLMOVE b a LEFT LEFT 5"} {
+			all = append(all, w.Pipeline(words(command)))
+			w.RunFor(100 * time.Millisecond)
+		}
+		w.Pipeline(words("MULTI"), words("RPUSH a x"), words("RPUSH b y"), words("EXEC")).Wait()
+		for i, want := range []string{`["a" "x"]`, `["a" "y"]`, `"y"`} {
+			assert.Equal(t, []string{want}, all[i].Wait())
+		}
+	})
+}
+
 // BLMOVE needs memory, so without memory it fails at once, even if there is nothing to move. BLPOP waits.
 func TestBlockingMovesFailWithoutMemory(t *testing.T) {
 	for name, start := range steadyLogs {

@@ -23,6 +23,7 @@ type Queue[C any] struct {
 	places []*Place[C]
 
 	claimers int // places with Remind
+	listedAt int // the index at which Filled last put the queue into a list
 }
 
 // Place is the place of one client in the queues of all its keys.
@@ -157,7 +158,8 @@ func writesAnyKey(c *cache.Call) bool {
 }
 
 // Filled appends to list the queues for which a call that has just run has created a value. They are in the order in which
-// their clients have to be served.
+// their clients have to be served. It skips the queues that it has already put into list, so a caller that is still
+// extending list must replace the queues that it has served with nil.
 func (q *Queues[C]) Filled(space *cache.Space, c *cache.Call, list []*Queue[C]) []*Queue[C] {
 	if !q.Concerns(c) {
 		return list
@@ -165,8 +167,9 @@ func (q *Queues[C]) Filled(space *cache.Space, c *cache.Call, list []*Queue[C]) 
 	add := func(some []*Queue[C]) {
 		for _, at := range some {
 			at.remind(space, c.Now)
-			if at.next(space, c.Now) != nil && !slices.Contains(list, at) {
-				list = append(list, at)
+			listed := at.listedAt < len(list) && list[at.listedAt] == at
+			if !listed && at.next(space, c.Now) != nil {
+				at.listedAt, list = len(list), append(list, at)
 			}
 		}
 	}
