@@ -13,6 +13,8 @@ func TestATrailingCommentIsCalledAComment(t *testing.T) {
 			assert.NotContains(t, err.Error(), "s3cret")
 		}
 	}
-	_, err := newUsers().Load("f", "user app on #5e884898")
-	assert.ErrorContains(t, err, "The password hash must be")
+	for _, hashOrComment := range []string{"#5e884898", "#1234", "#add the app"} {
+		_, err := newUsers().Load("f", "user app on "+hashOrComment)
+		assert.Regexp(t, "The password hash must be .* If # begins a comment", err)
+	}
 }

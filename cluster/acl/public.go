@@ -17,6 +17,9 @@ func (e *RuleError) Public(rules []string) string {
 	if isComment(e.Rule) {
 		return trailingComment
 	}
+	if strings.HasPrefix(e.Rule, "#") { // such as #add or #1234
+		return e.Reason + ". If # begins a comment, move the comment to a line of its own"
+	}
 	at := slices.Index(rules, e.Rule)
 	if e.Reason != badSyntax || at < 0 {
 		return e.Reason
