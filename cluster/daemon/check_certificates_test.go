@@ -2,7 +2,10 @@ package daemon
 
 import (
 	"bytes"
+	"crypto"
+	"crypto/ecdsa"
 	"crypto/ed25519"
+	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
@@ -66,11 +69,12 @@ func TestCheckNamesEachCertificateThatIsSkippedOrUnusable(t *testing.T) {
 		"only 512 bits": edited(func(c *x509.Certificate) {
 			c.PublicKey = &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), 511), E: 3}
 		}),
-		"type of key":          block(ed448),
-		"certificate 2 is":     block(der[:100]),
-		"openssl x509":         certtest.Block("TRUSTED CERTIFICATE", der),
-		"1 of 2 certificates ": block(der)[:200],
-		"2 of 3 certificates ": slices.Concat(bytes.TrimSpace(block(der)), block(der)),
+		"type of key":           block(ed448),
+		"certificate 2 is":      block(der[:100]),
+		"openssl x509":          certtest.Block("TRUSTED CERTIFICATE", der),
+		"1 of 2 certificates ":  block(der)[:200],
+		"1 of 2 certificates a": block(der)[len("-----BEGIN CERTIFICATE-----"):],
+		"2 of 3 certificates ":  slices.Concat(bytes.TrimSpace(block(der)), block(der)),
 	} {
 		bundle := slices.Concat(block(der), odd)
 		status, out := checkWithTLS(t, "ca.pem", bundle, "--tls-ca-cert-file ca.pem")
@@ -98,6 +102,7 @@ func TestCheckReviewsEveryFileWithCertificates(t *testing.T) {
 func TestCheckFailsIfNoCACanVerifyAClient(t *testing.T) {
 	for _, edit := range []func(*x509.Certificate){
 		addCriticalExtension, func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Hour) },
+		func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} },
 	} {
 		ca := certtest.Block("CERTIFICATE", oddAuthority(edit))
 		status, out := checkWithTLS(t, "ca.pem", ca, "--tls-ca-cert-file ca.pem")
@@ -105,6 +110,22 @@ func TestCheckFailsIfNoCACanVerifyAClient(t *testing.T) {
 		assert.Contains(t, out, "every client would be rejected")
 		status, out = checkWithTLS(t, "ca.pem", ca, "--tls-ca-cert-file ca.pem --tls-auth-clients no")
 		assert.Zero(t, status, out)
+	}
+}
+
+func TestCheckFailsIfTheKeyCannotSignAHandshake(t *testing.T) {
+	t.Setenv("GODEBUG", "rsa1024min=0") // only to generate the key
+	short := certtest.Must(rsa.GenerateKey(rand.Reader, 768))
+	t.Setenv("GODEBUG", "")
+	for want, key := range map[string]crypto.Signer{
+		"only 768 bits": short, "P-224": certtest.Must(ecdsa.GenerateKey(elliptic.P224(), rand.Reader)),
+	} {
+		cert := oddAuthority(func(c *x509.Certificate) { c.PublicKey = key.Public() })
+		pair := slices.Concat(certtest.Block("CERTIFICATE", cert),
+			certtest.Block("PRIVATE KEY", certtest.Must(x509.MarshalPKCS8PrivateKey(key))))
+		status, out := checkWithTLS(t, "server.pem", pair, "--tls-ca-cert-file good.pem")
+		assert.Equal(t, exitUsage, status, out)
+		assert.Regexp(t, "server.pem: .*"+want, out)
 	}
 }
 

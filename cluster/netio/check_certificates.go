@@ -65,12 +65,14 @@ func checkAuthorities(cfg *config.Config) error {
 		return nil
 	}
 	return errors.New("every client would be rejected, because all CAs in " +
-		strings.TrimSpace(cfg.TLSCACertFile+" "+cfg.TLSCACertDir) + " are unusable or have expired; add a valid CA")
+		strings.TrimSpace(cfg.TLSCACertFile+" "+cfg.TLSCACertDir) +
+		" are unusable, have expired, or are restricted to servers; add a valid CA")
 }
 
-// canEndChain reports whether any certificate can be verified with c as its root, if only c itself.
+// canEndChain reports whether any client certificate can be verified with c as its root, if only c itself.
 func canEndChain(c *x509.Certificate) bool {
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	forClients := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), KeyUsages: forClients}
 	options.Roots.AddCert(c)
 	_, err := c.Verify(options)
 	return err == nil

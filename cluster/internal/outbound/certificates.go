@@ -3,6 +3,7 @@ package outbound
 import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
+	"crypto/elliptic"
 	"crypto/mldsa"
 	"crypto/rsa"
 	"crypto/x509"
@@ -46,8 +47,11 @@ func parseCertificates(text []byte) (all []*x509.Certificate, skipped []string) 
 	return all, skipped
 }
 
-// certificateStart matches the first line of a certificate, even if it was appended to a file without a final newline.
-var certificateStart = regexp.MustCompile(`(?m)(^|-----)-+ ?BEGIN CERTIFICATE`)
+// These match the first and last line of a certificate, even if it was appended to a file without a final newline.
+var (
+	certificateStart = regexp.MustCompile(`(?m)(^|-----)-+ ?BEGIN CERTIFICATE`)
+	certificateEnd   = regexp.MustCompile(`(?m)^-+ ?END CERTIFICATE-`)
+)
 
 // converters maps the types of other PEM blocks with certificates to the openssl command that converts them.
 var converters = map[string]string{
@@ -65,9 +69,10 @@ func decodeCertificates(text []byte) (blocks [][]byte, skipped []string) {
 				"convert it with openssl %s", block.Type, command))
 		}
 	}
-	if begun := len(certificateStart.FindAll(text, -1)); begun > len(blocks) {
+	total := max(len(certificateStart.FindAll(text, -1)), len(certificateEnd.FindAll(text, -1)))
+	if total > len(blocks) {
 		skipped = append(skipped, fmt.Sprintf("%d of %d certificates are skipped, because their PEM text is damaged; "+
-			"copy them again, with BEGIN and END on lines of their own", begun-len(blocks), begun))
+			"copy them again, with BEGIN and END on lines of their own", total-len(blocks), total))
 	}
 	return blocks, skipped
 }
@@ -94,7 +99,6 @@ func ReviewRoots(names ...string) (roots []*x509.Certificate, warnings []string)
 
 // whyUnusable explains why crypto/x509 verifies no certificate from a CA that OpenSSL may accept, or returns "".
 func whyUnusable(c *x509.Certificate) string {
-	const minRSABits = 1024 // the limit of crypto/rsa
 	switch {
 	case len(c.UnhandledCriticalExtensions) > 0:
 		return fmt.Sprintf("its critical extension %s is not supported", c.UnhandledCriticalExtensions[0])
@@ -104,6 +108,12 @@ func whyUnusable(c *x509.Certificate) string {
 		len(c.DNSNames)+len(c.IPAddresses) == 0: // with names, it is a server's own self-signed certificate
 		return "its key usage lacks keyCertSign"
 	}
+	return whyKeyUnusable(c)
+}
+
+// whyKeyUnusable explains why Go neither makes nor verifies signatures with the key of c, or returns "".
+func whyKeyUnusable(c *x509.Certificate) string {
+	const minRSABits = 1024 // the limit of crypto/rsa
 	switch key := c.PublicKey.(type) {
 	case *ecdsa.PublicKey, ed25519.PublicKey, *mldsa.PublicKey:
 	case *rsa.PublicKey:
@@ -114,6 +124,14 @@ func whyUnusable(c *x509.Certificate) string {
 		return "its type of key is not supported"
 	}
 	return ""
+}
+
+// whyNoHandshake explains why crypto/tls cannot sign a handshake with the key of c, or returns "".
+func whyNoHandshake(c *x509.Certificate) string {
+	if key, ok := c.PublicKey.(*ecdsa.PublicKey); ok && key.Curve == elliptic.P224() {
+		return "its curve P-224 is not supported"
+	}
+	return whyKeyUnusable(c)
 }
 
 // chainWarnings returns a warning for each certificate in a chain file that would not be sent to the other side.
