@@ -32,7 +32,7 @@ $('filter').oninput = crowd;
 
 async function kill(c) {
   if (!await unlock() || !await confirmed('Disconnect this client?', `${c.addr}${c.name ? ` (${c.name})` : ''}. Most clients reconnect automatically.`, 'Disconnect')) return;
-  const {reply} = await runAt(c.n, ['CLIENT', 'KILL', 'ID', c.id]);
+  const {reply} = await runAt(c.n, ['CLIENT', 'KILL', 'ID', c.id, 'ADDR', c.addr]); // a restarted server reuses the IDs
   if (reply?.error) complain(reply.error);
   await clients();
 }

@@ -74,9 +74,24 @@ function withEdges(words) {
 const character = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
 const readable = (value, lines) => visible(withEdges(decoded(value) ?? value.replace(character, s => s.length > 1 && decoded(s) || s.replace(/./gs, hexEscape))), lines);
 
-// clipped is readable for at most some bytes.
-const clipped = (value, most, lines) => value.length <= most ? readable(value, lines)
-  : `${readable(value.slice(0, most).replace(/[\xc2-\xf4][\x80-\xbf]{0,2}$/, ''), lines)} … (${bytes(value.length)})`;
+// escaped is readable with the backslashes of the value doubled, so that no two values give the same text.
+const doubled = value => value.replaceAll('\\', '\\\\');
+const escaped = (value, lines) => readable(doubled(value), lines);
+
+// marked returns the nodes that show an escaped text: each backslash of the value appears once, and the escapes are highlighted. A text with
+// thousands of escapes is evidently binary, and highlighting them would take too long.
+function marked(words) {
+  const parts = words.split(/(\\\\|(?:\\(?:x..|u....|[nrt]))+)/), few = parts.length < 2000;
+  const nodes = parts.map((part, j) => j % 2 === 0 ? part : part === '\\\\' ? '\\' : few ? el('mark', {}, part) : part);
+  return few ? nodes.filter(n => n) : [nodes.join('')];
+}
+
+// clipped is readable, or another such function, for at most some bytes.
+const clipped = (value, most, lines, spell = readable) => value.length <= most ? spell(value, lines)
+  : `${spell(value.slice(0, most).replace(/[\xc2-\xf4][\x80-\xbf]{0,2}$/, ''), lines)} … (${bytes(value.length)})`;
+
+// nodesOf returns the nodes that show a name or a value, or at most some bytes of it.
+const nodesOf = (value, most, lines) => marked(clipped(value, most, lines, escaped));
 
 // text returns a reply as a readable text.
 function text(v, lines) {

@@ -19,7 +19,7 @@ async function showDocument(i, trail) {
   if (fits) $('value').replaceChildren(el('pre', {}, ...jsonView(jsonTokens(found).slice(1, -1)))); // the reply is the list of all matches
   else if (!members) showInstead(found === null ? 'This key does not exist.' : found.error ?? 'This value is too large for the console. Use redis-cli.');
   else $('value').replaceChildren(el('table', {className: 'of-json'}, el('tr', {}, el('th', {}, 'Member'), el('th', {}, 'Type'), el('th')),
-    ...members.list.map(m => el('tr', {}, el('td', {}, visible(m.name.slice(0, cellBytes))), el('td', {}, text(m.type)),
+    ...members.list.map(m => el('tr', {}, el('td', {}, ...nodesOf(raw(m.name), cellBytes)), el('td', {}, text(m.type)),
       el('td', {}, el('button', {ariaLabel: `Open ${m.name.slice(0, 60)}`, onclick: go([...trail, {path: m.path, from: 0}])}, 'Open'))))));
   $('form').hidden = true;
   $('change').hidden = !fits;

@@ -37,8 +37,6 @@ const subjectOf = i => `${clipped(i.key, 200)} in database ${i.db}`;
 
 /* The editor */
 
-const escaped = value => readable(value.replaceAll('\\', '\\\\'), true);
-
 function unescaped(words) {
   return raw(words).replace(/\\(x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|.?)/gs, (all, code) => {
     if (code.length > 1) return (code[0] === 'u' ? raw : String)(String.fromCharCode(parseInt(code.slice(1), 16)));
@@ -54,7 +52,7 @@ const isPlain = value => readable(value, true) === decoded(value);
 // An input is {node, read}. bytesInput edits a byte string: as text, or with escapes if it has other bytes. While it has one line, Enter saves the form.
 function bytesInput(title, value = '', rows = 8) {
   const escapes = el('input', {type: 'checkbox', checked: !isPlain(value)});
-  const area = el('textarea', {rows, value: escapes.checked ? escaped(value) : decoded(value), ariaLabel: title, spellcheck: false});
+  const area = el('textarea', {rows, value: escapes.checked ? escaped(value, true) : decoded(value), ariaLabel: title, spellcheck: false});
   area.onkeydown = e => {
     if (e.key !== 'Enter' || e.shiftKey || e.isComposing || rows > 1 && area.value.includes('\n')) return;
     e.preventDefault();
@@ -65,7 +63,7 @@ function bytesInput(title, value = '', rows = 8) {
     try {
       const now = bytesIn(!escapes.checked);
       if (!escapes.checked && !isPlain(now)) throw new Objection('This value contains bytes that can only be shown as escape sequences.');
-      area.value = escapes.checked ? escaped(now) : decoded(now);
+      area.value = escapes.checked ? escaped(now, true) : decoded(now);
     } catch (e) {
       escapes.checked = true;
       $('objection').textContent = e.message;

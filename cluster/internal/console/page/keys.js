@@ -17,7 +17,7 @@ function goTo(db) {
 }
 
 // link returns a button that opens a key of a reply.
-const link = (key, db = 0) => el('button', {title: text(key), onclick: guarded(async () => { goTo(db); await open(raw(key), db); })}, readable(raw(key)));
+const link = (key, db = 0) => el('button', {title: text(key), onclick: guarded(async () => { goTo(db); await open(raw(key), db); })}, ...nodesOf(raw(key), Infinity));
 
 // seek shows the keys with a prefix.
 function seek(prefix, db) {
@@ -206,7 +206,7 @@ function branches(keys, from) {
 async function tree() {
   const s = search, lines = [], leaves = new Map(), redraw = guarded(tree), keys = [...s.keys].sort();
   const line = (id, depth, props, name, ...rest) => {
-    const row = el('li', {}, el('button', {value: id, ...props}, name), ...rest);
+    const row = el('li', {}, el('button', {value: id, ...props}, ...marked(name)), ...rest);
     row.style.setProperty('--depth', Math.min(depth, 12));
     lines.push(row);
     return row;
@@ -214,7 +214,7 @@ async function tree() {
   const level = (prefix, keys, depth) => {
     const list = branches(keys, prefix.length), state = s.folders.get(prefix) ?? {}, most = state.rows ?? siblings;
     for (const b of list.slice(0, most)) {
-      const whole = b.prefix ?? b.key, name = clipped(whole.slice(prefix.length), 200) || '(empty)', title = clipped(whole, 1000);
+      const whole = b.prefix ?? b.key, name = clipped(whole.slice(prefix.length), 200, false, escaped) || '(empty)', title = clipped(whole, 1000);
       if (b.key !== undefined) {
         leaves.set(b.key, line('key ' + b.key, depth, {title, onclick: guarded(() => open(b.key, s.db))}, name, el('small'), el('span', {className: 'type'})));
         continue;

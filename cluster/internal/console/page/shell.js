@@ -1,16 +1,17 @@
 // The command line.
 
-// words splits a line as redis-cli does: "a \x00" and 'b'. It returns null if a quote is open.
+// words splits a line as redis-cli does: "a \x00" and 'b'. It returns null if a quote is open, or closed in the middle of a word.
 function words(line) {
   const list = [], encoder = new TextEncoder(), escapes = {n: 10, r: 13, t: 9, b: 8, a: 7};
+  const endsWord = c => c === undefined || c === ' ' || c === '\t';
   for (let i = 0; ;) {
-    while (line[i] === ' ') i++;
+    while (i < line.length && endsWord(line[i])) i++;
     if (i >= line.length) return list;
     const arg = [];
     for (let quote = ''; ; i++) {
       const c = line[i];
-      if (c === undefined && quote) return null;
-      if (c === undefined || c === ' ' && !quote) break;
+      if (quote && (c === undefined || c === quote && !endsWord(line[i + 1]))) return null;
+      if (!quote && endsWord(c)) break;
       if (c === quote) quote = '';
       else if (!quote && (c === '"' || c === "'")) quote = c;
       else if (quote === '"' && c === '\\' && /^x[0-9a-f]{2}/i.test(line.slice(i + 1))) { arg.push(parseInt(line.slice(i + 2, i + 4), 16)); i += 3; }
@@ -21,15 +22,16 @@ function words(line) {
   }
 }
 
-// lines writes a reply as redis-cli does.
+// lines writes a reply as redis-cli does, as an escaped text.
 function lines(v, indent = '') {
   if (v === null) return '(nil)';
   const pairs = Array.isArray(v) ? null : v.map, list = pairs ?? v;
   if (typeof v === 'number') return Number.isInteger(v) ? `(integer) ${v}` : `(double) ${v}`;
   if (typeof v === 'boolean') return `(${v})`;
-  if (v.error !== undefined) return `(error) ${v.error}`;
+  if (v.error !== undefined) return `(error) ${doubled(v.error)}`;
   if (!indent && ['OK', 'PONG', 'QUEUED'].includes(v)) return v;
-  if (!Array.isArray(list)) return indent || !/\n/.test(v) ? v.cut ? text(v) : `"${text(v)}"` : readable(raw(v), true);
+  if (v.cut) return text(v);
+  if (!Array.isArray(list)) return indent || !/\n/.test(v) ? `"${text(wire(doubled(raw(v))))}"` : escaped(raw(v), true);
   if (!list.length) return pairs ? '(empty map)' : '(empty array)';
   const width = String(list.length).length, inner = indent + ' '.repeat(width + 2);
   return list.map((e, i) => (i ? indent : '') + String(i + 1).padStart(width) + (pairs ? `# ${lines(e[0], inner)}\x20=> ${lines(e[1], inner)}` : `) ${lines(e, inner)}`)).join('\n');
@@ -75,7 +77,7 @@ function offerNodes() {
     select.replaceChildren(...choices.map(([value, title]) => el('option', {value}, title)));
     select.value = '';
   }
-  const {local, reach} = routeOf(words($('command').value) ?? []);
+  const {local, reach} = routeOf(words($('command').value) ?? [], select.value);
   $('scope').hidden = !reach;
   $('scope').firstChild.textContent = '▲ ' + reach;
   select.parentNode.hidden = !local;
@@ -83,9 +85,9 @@ function offerNodes() {
 $('command').addEventListener('input', offerNodes);
 $('on').oninput = offerNodes;
 
-// routeOf returns the nodes that are to run a command, and a sentence about its reach.
-function routeOf(command) {
-  const {local, note} = reachOf(command), here = nodes.filter(n => n.here), choice = local ? $('on').value : '';
+// routeOf returns the nodes that are to run a command, and a sentence about its reach. on is the user's choice of a node.
+function routeOf(command, on) {
+  const {local, note} = reachOf(command), here = nodes.filter(n => n.here), choice = local ? on : '';
   const targets = choice === '*' ? [...nodes.filter(n => !n.here), ...here] : choice ? nodes.filter(n => n.id === choice) : here; // SHUTDOWN ends this node last
   const reach = note || (!local ? '' : choice === '*' ? 'This command runs on every node, one at a time.' : `This command applies only to node ${targets[0]?.name}, not the whole cluster.`);
   return {targets, local, reach};
@@ -97,22 +99,37 @@ function print(...parts) {
   $('out').scrollTop = $('out').scrollHeight;
 }
 
-$('line').onsubmit = guarded(async e => {
+// The browser would join the lines of a pasted text, and so turn the later commands into arguments of the first.
+$('command').onpaste = e => {
+  if (!/[\r\n]/.test(e.clipboardData.getData('text/plain').trim())) return;
   e.preventDefault();
-  const line = $('command').value.trim(), command = words(line);
+  $('hint').textContent = 'The pasted text has several lines. Paste one line at a time.';
+};
+
+let lastRun = Promise.resolve(); // each command waits for the previous one, which may be a SELECT
+
+$('line').onsubmit = e => {
+  e.preventDefault();
+  const line = $('command').value.trim(), command = words(line), on = $('on').value;
   if (!line) return;
-  if (!shared) await lookAtSettings();
-  if (!command) return void ($('hint').textContent = 'A closing quotation mark is missing.');
+  if (!command) return void ($('hint').textContent = `A closing quotation mark is missing, or is not followed by a space. Put JSON in single quotes: '{"a":1}'.`);
   if (line !== past.at(-1)) past.push(line);
   place = past.splice(0, past.length - 200) && past.length;
   $('command').value = $('hint').textContent = '';
   $('scope').hidden = true;
+  const next = guarded(() => runLine(line, command, on));
+  lastRun = lastRun.then(next, next);
+};
+
+// runLine runs a command, and prints its line and its replies.
+async function runLine(line, command, on) {
   const prompt = $('line').querySelector('label'), db = selected, [name, argument] = command.map(w => text(w).toLowerCase());
   print(el('p', {}, `${prompt.textContent} ${line}`));
   if (fleeting.test(argument === undefined ? name : `${name} ${argument}`)) {
     return print(el('pre', {className: 'bad'}, lines({error: 'ERR this command needs a connection of its own, for example that of redis-cli'})));
   }
-  const {targets, local, reach} = routeOf(command);
+  if (!shared) await lookAtSettings();
+  const {targets, local, reach} = routeOf(command, on);
   if (reach) print(el('small', {className: 'warning'}, reach));
   const options = {db};
   for (const n of targets) {
@@ -121,10 +138,10 @@ $('line').onsubmit = guarded(async e => {
       selected = Number(argument);
       prompt.textContent = selected ? `[${selected}]>` : '>';
     }
-    print(el('pre', {className: result.reply?.error ? 'bad' : ''}, result.verbatim ? visible(result.reply.replaceAll('\r\n', '\n'), true) : lines(result.reply)), el('small', {}, (local ? `${n.name}, ` : '') + micros(result.us)));
+    print(el('pre', {className: result.reply?.error ? 'bad' : ''}, ...result.verbatim ? [visible(result.reply.replaceAll('\r\n', '\n'), true)] : marked(lines(result.reply))), el('small', {}, (local ? `${n.name}, ` : '') + micros(result.us)));
     if (/^(LOCKED|CONFIRM) /.test(result.reply?.error)) break;
   }
-});
+}
 
 // runAsking runs a command, and asks the user if the server wants that. A confirmation stays in options, for the next node.
 async function runAsking(n, command, options, reach) {

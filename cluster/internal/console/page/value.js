@@ -8,7 +8,8 @@ const fewRows = 10; // a page of large elements takes up to this many reads to g
 const cellBytes = 1000; // of an element that a row shows
 
 // types has, for each type, the command for its size, the command for count elements at a position, and the rows and the next position in
-// its reply. A row has byte strings and numbers; a value that is too long is {cut: its length}. hint says what a search looks at.
+// its reply. A row has byte strings, numbers, and the fields of a stream entry as pairs; a value that is too long is {cut: its length}.
+// hint says what a search looks at.
 const byCursor = name => ({page: (key, at, count, match) => [name, key, at || '0', 'COUNT', String(count), ...match ? ['MATCH', wire(match)] : []],
   next: r => r[0] === '0' ? null : r[0]});
 const byIndex = (name, ...options) => ({
@@ -21,7 +22,8 @@ const pairs = list => list.flatMap((v, i) => i % 2 ? [] : [[raw(v), raw(list[i +
 const timeIn = id => (ms => ms > 1e11 && ms < 1e14 ? `${new Date(ms).toLocaleDateString('sv')} ${clock(ms)}` : '')(parseInt(id)); // clients may choose other ids than times
 const afterLastID = (r, at, count) => r.length < count ? null : '(' + r.at(-1)[0];
 const entries = (name, first, last) => ({size: 'XLEN', page: (key, at, count) => [name, key, at || first, last, 'COUNT', String(count)], next: afterLastID, unit: 'entry',
-  hint: 'Part of an ID, time or field', columns: ['ID', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields).map(f => f.map(s => s.replace(/^[\t-\r ]|[\t-\r ]$/g, escapeOf)).join(': ')).join('\n')])});
+  hint: 'Part of an ID, time or field', columns: ['ID', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields)])});
+const fieldLines = (fields, spell = String) => fields.map(f => f.map(s => spell(s)).join(': ')).join('\n');
 
 // pendingEntries is such a row for the entries that a group has received and not acknowledged.
 const pendingEntries = group => ({page: (key, at, count) => ['XPENDING', key, group, at || '-', '+', String(count)], next: afterLastID, unit: 'pending entry', fixed: true,
@@ -54,7 +56,7 @@ async function open(key, db, {trail = [0], form, query = '', glob} = {}) {
   offerDatabases(db);
   item = i;
   if (search) markOpenKey();
-  $('key').textContent = clipped(key, cellBytes) || '(empty name)';
+  $('key').replaceChildren(...key ? nodesOf(key, cellBytes) : ['(empty name)']);
   $('item').ariaBusy = 'true';
   $('trouble').textContent = '';
   if (!again) {
@@ -154,7 +156,7 @@ function searchIn(i) {
   const {pattern, part} = parseQuery(i.query, i.glob);
   if (i.type === 'set' || i.type === 'hash' && !part) return {match: pattern, passes: () => true};
   const glob = globTest(pattern);
-  return {passes: row => row.some(cell => cell.cut || typeof cell === 'string' && glob(cell))};
+  return {passes: row => row.some(cell => cell.cut || (Array.isArray(cell) ? glob(fieldLines(cell)) : typeof cell === 'string' && glob(cell)))};
 }
 
 // globTest returns the test of a byte string for a pattern of MATCH. It looks for the pieces between the stars one after the other,
@@ -219,14 +221,15 @@ async function addDeadlines(i, rows) {
 }
 
 function showRows(i, rows) {
-  const {columns, hint, unit} = layoutOf(i), cell = v => typeof v === 'string' ? clipped(v, cellBytes, true) : text(v);
+  const {columns, hint, unit} = layoutOf(i), spell = v => clipped(v, cellBytes, true, escaped);
+  const cell = v => marked(typeof v === 'string' ? spell(v) : Array.isArray(v) ? fieldLines(v, spell) : text(v));
   $('form').hidden = true;
   if (i.layouts) offerLayouts(i);
   $('within').firstElementChild.placeholder = hint;
   const nothing = !i.query ? `There is no ${unit}.` : `No ${i.trail.length > 1 ? 'other ' : ''}${unit} found${i.next === null ? '' : ' so far'}.`;
   if (!rows.length) return $('value').replaceChildren(el('p', {className: 'quiet'}, nothing));
   $('value').replaceChildren(el('table', {className: 'of-' + i.type}, el('tr', {}, ...columns.map(c => el('th', {}, c)), el('th')),
-    ...rows.map(row => el('tr', {}, ...row.map(v => el('td', {}, cell(v))),
+    ...rows.map(row => el('tr', {}, ...row.map(v => el('td', {}, ...cell(v))),
       el('td', {}, row.ttl >= 0 ? el('small', {title: `expires in ${lasting(row.ttl / 1000)}`}, brief(row.ttl)) : '', ...rowActions(i, row))))));
 }
 
@@ -274,7 +277,7 @@ function hexView(value, offset) {
 function showString(i) {
   const whole = i.size <= wholeBytes, words = decoded(whole ? i.value : i.value.replace(/^[\x80-\xbf]{1,3}|[\xc2-\xf4][\x80-\xbf]{0,3}$/g, '')); // a page may divide characters
   const tokens = whole && words !== null ? jsonTokens(words) : null;
-  const forms = {...tokens && {JSON: () => jsonView(tokens)}, Text: () => [readable(i.value, true)], Hex: () => [hexView(i.value, i.trail.at(-1))]};
+  const forms = {...tokens && {JSON: () => jsonView(tokens)}, Text: () => nodesOf(i.value, Infinity, true), Hex: () => [hexView(i.value, i.trail.at(-1))]};
   i.shown = forms[i.form] ? i.form : tokens ? 'JSON' : words === null || words.includes('\0') ? 'Hex' : 'Text';
   $('value').replaceChildren(i.value ? el('pre', {}, ...forms[i.shown]()) : el('p', {className: 'quiet'}, 'The string is empty.'));
   $('form').hidden = false;

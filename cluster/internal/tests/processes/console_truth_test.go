@@ -101,6 +101,65 @@ func TestBrowserShowsAndChangesTheRightData(t *testing.T) {
 		assert.Regexp(t, `^# Server\nredis_version:[\d.]+\n`, b.command("INFO server"))
 	})
 
+	check("the shell refuses a line that it would alter", nil, func(t *testing.T) {
+		b.allowChanges()
+		assert.Equal(t, "OK", b.command("SET\tk\t"+`'{"a":1}'`))
+		for _, line := range []string{`SET k {"a":2}`, `SET k "{"a":2}"`, `SET k 'it''s'`} {
+			b.fill("#command", line)
+			b.press("\r")
+			b.await(textIs("hint", "quotation mark"))
+		}
+		assert.Equal(t, `{"a":1}`, c.text("GET", "k"))
+
+		const paste = `(data => (data.setData('text/plain', %q), document.getElementById('command').dispatchEvent(
+			new ClipboardEvent('paste', {clipboardData: data, cancelable: true}))))(new DataTransfer())`
+		assert.Equal(t, true, b.eval(fmt.Sprintf(paste, "GET k\r\n")))
+		assert.Equal(t, false, b.eval(fmt.Sprintf(paste, "DEL old\nGET k")), "as one line, it would delete k")
+		b.await(textIs("hint", "one line"))
+	})
+	check("the shell runs its commands in order", twoDatabases, func(t *testing.T) {
+		b.command("PING")
+		b.eval(`for (const line of ['SELECT 1', 'GET k']) {
+			document.getElementById('command').value = line;
+			document.getElementById('line').requestSubmit();
+		}`)
+		b.await("document.querySelectorAll('#out pre').length === 3")
+		assert.Equal(t, []any{"> PING", "PONG", "> SELECT 1", "OK", "[1]> GET k", `"one"`},
+			b.eval("[...document.querySelectorAll('#out :is(p, pre)')].map(e => e.textContent)"))
+	})
+
+	alike := [][]string{{"HSET", "a\n", `b\t`, "\xff", "b\t", `\xff`}, {"SET", `a\n`, `\x00` + "\x01"},
+		{"XADD", "s", "1", " f", `\n`}, {"JSON.SET", "j", "$", `{"m\n": "` + strings.Repeat("x", 300<<10) + `"}`}}
+	check("an escape differs from the same characters in the data", alike, func(t *testing.T) {
+		awaitMarked := func(selector, want string) {
+			t.Helper()
+			b.await(fmt.Sprintf(`[...document.querySelectorAll(%q)].map(e => e.innerHTML).join(' ')
+				.replace(/<mark[^>]*>(.*?)<.mark>/g, '[$1]') === %q`, selector, want))
+		}
+		awaitMarked("#list [value^='key a']", `a[\n] a\n`)
+		b.eval(`open('a\n', 0)`)
+		awaitMarked("#key, #value td:not(:last-child)", `a[\n] b\t [\xff] b[\t] \xff`)
+		b.eval(`open('a\\n', 0)`)
+		awaitMarked("#key, #value pre", `a\n \x00[\x01]`)
+		b.openKey("s")
+		awaitMarked("#value td:nth-child(3)", `[\x20]f: \n`)
+		b.openKey("j")
+		awaitMarked("#value td:first-child", `m[\n]`)
+		b.command(`GET a\n`)
+		awaitMarked("#out pre", `"\x00[\x01]"`)
+	})
+
+	check("a client that has inherited an ID stays connected", nil, func(t *testing.T) {
+		b.allowChanges()
+		b.eval("location.hash = 'clients'")
+		b.await("people.length === 1")
+		// This is the row of a client that had the same ID before the server restarted.
+		b.eval("void (window.killed = kill({...people[0], addr: '127.0.0.1:1'}))")
+		b.click("#confirm button", "Disconnect")
+		b.eval("killed")
+		assert.Equal(t, "PONG", c.text("PING"))
+	})
+
 	hash := [][]string{{"HSET", "h", "old\n", " v\u00a0", "poem", "a\nb"}, {"SET", "name ", "v\n"}}
 	check("Enter adds no line break", hash, func(t *testing.T) {
 		b.allowChanges()
