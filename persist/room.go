@@ -207,14 +207,6 @@ func (l *Log) fits() bool { return l.baseLimit() >= l.minLength() }
 // and deleting segments does not help.
 func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.minLength()/3+1)*8-l.Bytes()) }
 
-// Space returns the maximum combined size of segments and snapshots, or 0 if no limit is known.
-func (l *Log) Space() int64 {
-	if l.space.total == unlimited {
-		return 0
-	}
-	return l.space.total
-}
-
 // FitsCopies reports whether the disk would still have room for a log if it held extra copies of the n largest
 // snapshots.
 func (l *Log) FitsCopies(n int64) bool {

@@ -7,8 +7,8 @@ import (
 )
 
 // A key has the same slot in every database, so each shard holds part of every database. All replicas must therefore
-// have the same number of databases. Until the members of a sharded cluster agree on that number, which requires
-// feature level 4, only database 0 is available.
+// have the same number of databases. Until the members of a sharded cluster agree on that number, only database 0
+// is available.
 
 // These errors start with the same words as in Redis.
 const (

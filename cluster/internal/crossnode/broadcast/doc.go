@@ -41,8 +41,8 @@
 // messages of writes from its replica, or else from other nodes; see relay.go.
 //
 // An entry depends on all earlier messages from its node, not just those from its client; see past.go. A stalled plain
-// message therefore also delays the messages of other clients' writes. Below level.Pasts, entries have no dependencies,
-// and a subscriber is disconnected if a log may have overtaken a stream; see [Lead].
+// message therefore also delays the messages of other clients' writes. If an entry doesn't list its dependencies, a
+// subscriber is disconnected if a log may have overtaken a stream; see [Lead].
 //
 // Entry timestamps are used only where there is no better evidence; see Merger.historic and Place.before.
 //

@@ -4,7 +4,7 @@ import "time"
 
 // A write's message arrives both in its sender's stream and from the log (the "log copy"). This file guesses the order
 // of log copies whose entries don't list the messages that precede them (their "past"; see past.go). That is the case
-// in clusters below level.Pasts, and when the proposer sends plain messages between the messages of one entry.
+// for entries below level.Pasts, and when the proposer sends plain messages between the messages of one entry.
 
 // Lead summarizes the messages that a subscriber has received from a log ahead of their streams. A log doesn't record
 // which client made a write, so any message that was in flight at the time could be an earlier message from the same
