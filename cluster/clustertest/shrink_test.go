@@ -88,6 +88,7 @@ func (s *shrinker) writeUntilItFits() {
 		require.Less(s.t, before-after, excess/2, "write %d has waited for most of the compression", writes)
 		before = after
 	}
+	s.w.RunFor(300 * time.Millisecond) // until every node has room for its reserve as well
 	require.LessOrEqual(s.t, s.figure("evicted_keys"), writes)
 }
 

@@ -11,8 +11,8 @@ import (
 // evicted on that node's behalf.
 const Never cache.Coldness = math.MaxUint64
 
-// reservePart makes a node keep 1/64 of its limit free, so that warm shards can grow while cold ones make room.
-const reservePart = 64
+// Reserve returns how much of its limit a node keeps free, so that warm shards can grow while cold ones make room.
+func Reserve(limit int64) int64 { return limit / 64 }
 
 // Need is what a node knows about the memory demand of a shard that it holds.
 type Need struct {
@@ -24,7 +24,7 @@ type Need struct {
 // needs[i] may grow or, if negative, must shrink. It returns the floor, which is the minimum coldness of keys that may
 // be evicted on this node's behalf. The quotas add up to at most the free memory.
 func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldness) {
-	left, reserve := max(0, limit-used), limit/reservePart
+	left, reserve := max(0, limit-used), Reserve(limit)
 	spare := limit - used - reserve
 	var coldest cache.Coldness
 	for i, n := range needs {
