@@ -49,6 +49,20 @@ func TestMoreKeysDoNotMakeMoreSlices(t *testing.T) {
 	tc.idle(t)
 }
 
+// A member costs more the more sets are merged. If that didn't count, this union would read all members in one slice.
+func TestAUnionOfManySmallSetsPauses(t *testing.T) {
+	const sets = 4_000
+	tc := newTestClient(t)
+	for _, i := range numbered(sets, "#") {
+		tc.do(append([]string{"SADD", "s" + i}, numbered(8, "m#")...)...)
+	}
+	for _, command := range [][]string{{"SUNION"}, {"SUNIONSTORE", "to"}} {
+		slices := 0
+		tc.slowly(func() { slices++ }, append(command, numbered(sets, "s#")...)...)
+		assert.GreaterOrEqual(t, slices, 5, command[0])
+	}
+}
+
 func TestACommandWithManyKeysWaitsForItsTransaction(t *testing.T) {
 	tc := newTestClient(t)
 	tc.do(append([]string{"SADD", "s0"}, numbered(jobFrom, "m#")...)...)

@@ -13,29 +13,32 @@ import (
 
 // Union calls f for each member of at least one of the sets, once, until f returns false. f may change other containers,
 // but then member is valid until the first change only. Union also calls rest, if it is not nil, with
-// the number of members that it has read since the last call of rest. rest may change other containers, too.
+// the work that it has done since the last call of rest, counted in members. rest may change other containers, too.
 func Union(sets []Set, rest func(members int), f func(member []byte) bool) {
 	h := make(merge, 0, len(sets))
 	for i := range sets {
 		if r := newReader(&sets[i]); r.next() {
-			h = append(h, r)
+			h = append(h, head{r.hash, r})
 		}
 	}
 	for i := len(h)/2 - 1; i >= 0; i-- {
 		h.down(i)
 	}
+	work := restMembers * min(1+len(sets)/setsPerWork, maxMergeWork)
 	var last []byte
 	var hash uint64
 	for n := 0; len(h) > 0; n++ {
 		if n%restMembers == restMembers-1 && rest != nil {
-			rest(restMembers)
+			rest(work)
 		}
-		r := h[0]
+		r := h[0].reader
 		member := r.member()
 		isNew := n == 0 || r.hash != hash || !bytes.Equal(member, last)
 		hash, last = r.hash, append(last[:0], member...)
 		// The reader moves on before f runs, because it has just located its leaf.
-		if !r.next() {
+		if r.next() {
+			h[0].hash = r.hash
+		} else {
 			h[0] = h[len(h)-1]
 			h = h[:len(h)-1]
 		}
@@ -47,6 +50,10 @@ func Union(sets []Set, rest func(members int), f func(member []byte) bool) {
 }
 
 const restMembers = 256 // between two calls of rest
+
+// Merging many sets makes each member more expensive, because the heap is deep and the readers don't fit in the CPU's
+// caches. A member counts once more for every setsPerWork sets, up to maxMergeWork times.
+const setsPerWork, maxMergeWork = 128, 8
 
 // Intersection calls f for each member that all sets have: see Union.
 func Intersection(sets []Set, rest func(members int), f func(member []byte) bool) {
@@ -263,7 +270,13 @@ func (r *reader) memberBytes() int {
 }
 
 // merge is a heap of readers: the one with the first member is at the top.
-type merge []*reader
+type merge []head
+
+// head is a reader in a merge. It repeats the reader's hash, so that most comparisons need not load the reader.
+type head struct {
+	hash   uint64
+	reader *reader
+}
 
 func (h merge) down(i int) {
 	for {
@@ -281,9 +294,9 @@ func (h merge) down(i int) {
 	}
 }
 
-func (r *reader) before(o *reader) bool {
-	if r.hash != o.hash {
-		return r.hash < o.hash
+func (h head) before(o head) bool {
+	if h.hash != o.hash {
+		return h.hash < o.hash
 	}
-	return bytes.Compare(r.member(), o.member()) < 0
+	return bytes.Compare(h.reader.member(), o.reader.member()) < 0
 }
