@@ -95,10 +95,10 @@ func (s *Space) pushEnd(c *Call, k *Key, it item, e []byte, left bool) (size int
 
 // takeEnd removes an element in the same way, and passes it to f. n is the number of changes to count. If it returns false, it has
 // changed nothing.
-func (s *Space) takeEnd(c *Call, k *Key, it item, left bool, n int, f func(e []byte)) (ok bool) {
+func (s *Space) takeEnd(c *Call, k *Key, it item, left bool, event string, n int, f func(e []byte)) (ok bool) {
 	st := it.d.st
 	if ok = st.containers.TakeEnd(st.value(it.s), left, f); ok {
-		s.queueChanged(c, k, side("lpop", "rpop", left), n)
+		s.queueChanged(c, k, event, n)
 	}
 	return ok
 }
@@ -160,12 +160,13 @@ func pop(s *Space, c *Call, left bool) {
 
 // take removes n elements from an end of the list of an item from findWrite, and appends them to the reply.
 func (s *Space) take(c *Call, k *Key, it item, n int, left bool) {
-	if n == 0 || n == 1 && s.takeEnd(c, k, it, left, 1, c.Reply.Bulk) {
+	event := side("lpop", "rpop", left)
+	if n == 0 || n == 1 && s.takeEnd(c, k, it, left, event, 1, c.Reply.Bulk) {
 		return
 	}
 	var o opened
 	s.open(&o, k, it, KindList)
-	o.event = side("lpop", "rpop", left)
+	o.event = event
 	l := o.AsList()
 	last := l.Len() - 1
 	switch {
@@ -284,7 +285,7 @@ func (s *Space) moveElement(c *Call, fromLeft, toLeft bool) {
 		s.closeWrite(c, to, &o, 1)
 	}
 	it, _ = s.findWrite(c, from, KindList)
-	if !s.takeEnd(c, from, it, fromLeft, 0, func([]byte) {}) {
+	if !s.takeEnd(c, from, it, fromLeft, popped, 0, func([]byte) {}) {
 		var o opened
 		s.open(&o, from, it, KindList)
 		o.event = popped
@@ -313,23 +314,35 @@ func runLTrim(s *Space, c *Call) {
 		return
 	}
 	k := &c.Keys[0]
-	var o opened
-	if !s.openWrite(c, k, KindList, &o) {
+	it, ok := s.findWrite(c, k, KindList)
+	if !ok {
 		return
 	}
-	if o.exists() {
-		l := o.AsList()
-		all := l.Len()
-		from, n := rankRange(start, stop, all)
-		if n < all-from {
-			l.Remove(from+n, all-from-n)
-		}
-		if from > 0 {
-			l.Remove(0, from)
-		}
-		s.closeWrite(c, k, &o, all-n)
+	if it.ok() {
+		s.trimList(c, k, it, start, stop)
 	}
 	c.Reply.OK()
+}
+
+// trimList removes the elements outside a range from the list of an item from findWrite.
+func (s *Space) trimList(c *Call, k *Key, it item, start, stop int64) {
+	v := it.container()
+	all := v.Len()
+	from, n := rankRange(start, stop, all)
+	// A capped list is trimmed after every push, so it loses one element at a time.
+	if n == all-1 && s.takeEnd(c, k, it, from > 0, eventOf(c), 1, func([]byte) {}) {
+		return
+	}
+	var o opened
+	s.open(&o, k, it, KindList)
+	l := o.AsList()
+	if n < all-from {
+		l.Remove(from+n, all-from-n)
+	}
+	if from > 0 {
+		l.Remove(0, from)
+	}
+	s.closeWrite(c, k, &o, all-n)
 }
 
 // rankRange converts two indexes, of which negative ones count from the end, to a rank and a number of elements. size is
