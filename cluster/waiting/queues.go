@@ -22,6 +22,7 @@ type Queue[C any] struct {
 	key    cache.Key
 	places []*Place[C]
 
+	readers  int // places with Reader
 	claimers int // places with Remind
 	listedAt int // the index at which Filled last put the queue into a list
 }
@@ -73,11 +74,32 @@ func (q *Queues[C]) Join(p *Place[C]) {
 		}
 		if n := len(at.places); n == 0 || at.places[n-1] != p { // the command may name a key twice
 			at.places = append(at.places, p)
-			if p.Remind != nil {
-				at.claimers++
-			}
+			at.count(p, 1)
 		}
 	}
+}
+
+// count updates the queue's counters for a place that joins it, or leaves it if sign is -1.
+func (at *Queue[C]) count(p *Place[C], sign int) {
+	if p.Reader != nil {
+		at.readers += sign
+	}
+	if p.Remind != nil {
+		at.claimers += sign
+	}
+}
+
+// remove deletes a place, if the queue has it. Most clients leave from the front, so it shifts the earlier places
+// rather than the later ones.
+func (at *Queue[C]) remove(p *Place[C]) {
+	i := slices.Index(at.places, p)
+	if i < 0 {
+		return
+	}
+	copy(at.places[1:], at.places[:i])
+	at.places[0] = nil
+	at.places = at.places[1:]
+	at.count(p, -1)
 }
 
 func (q *Queues[C]) find(db int, k *cache.Key) *Queue[C] {
@@ -98,12 +120,7 @@ func (q *Queues[C]) Leave(p *Place[C]) {
 		if at == nil {
 			continue // the command names the key twice
 		}
-		if j := slices.Index(at.places, p); j >= 0 {
-			at.places = slices.Delete(at.places, j, j+1)
-			if p.Remind != nil {
-				at.claimers--
-			}
-		}
+		at.remove(p)
 		if len(at.places) > 0 {
 			continue
 		}
@@ -211,6 +228,9 @@ func (p *Place[C]) Plan(space *cache.Space, now cache.Millis) {
 // next returns the first client that can pop a value from the key now, or nil.
 func (at *Queue[C]) next(space *cache.Space, now cache.Millis) *Place[C] {
 	kind, ok := space.KindOf(at.db, &at.key, now)
+	if !ok && at.readers == 0 { // only a reader can be served without a value: it gets an error
+		return nil
+	}
 	var passed *Place[C] // the last client that cannot
 	for _, p := range at.places {
 		if p.Away || p.like(passed) {
@@ -279,13 +299,7 @@ func (at *Queue[C]) Before(p *Place[C]) int { return slices.Index(at.places, p) 
 // Most returns how many clients the key can serve at most: any number of readers, and one other client for each element, but not more of
 // these than limit.
 func (at *Queue[C]) Most(space *cache.Space, limit int) int {
-	most := min(space.Elements(at.db, &at.key), limit)
-	for _, p := range at.places {
-		if p.Reader != nil {
-			most++
-		}
-	}
-	return most
+	return min(space.Elements(at.db, &at.key), limit) + at.readers
 }
 
 // Next returns the first client that can pop a value from the key now, and the number of this key among the client's. It
