@@ -148,7 +148,7 @@ func (p *cutPart) takeRecord(into *Items, it item) bool {
 		return false
 	}
 	loaded, firm := it.s.meta&metaLoaded != 0, st.firm != nil && it.firm()
-	if r.Deadline < 0 || b.Count > 0 && (loaded != b.Loaded || firm != b.Firm) {
+	if r.Deadline < 0 || len(r.Bytes) > dictsnapshot.MaxBytes || b.Count > 0 && (loaded != b.Loaded || firm != b.Firm) {
 		return false
 	}
 	if b.Count == 0 {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
+	"math/bits"
 
 	"duva/cache/internal/dictsnapshot"
 	"duva/cache/internal/lhd"
@@ -50,10 +52,12 @@ func (r *StoredReader) AddBlock(e *rdb.Event, from BlockSource, layout *Layout, 
 	case b.Kind != dictsnapshot.Records:
 	case b.Count == 0 || len(b.Body) == 0:
 		return damagedBlock(errEmptyBlock)
-	case layout.Owners == 1:
-		addWhole(0)
 	case b.Shards == layout.Shards && layout.splits == nil:
 		addWhole(layout.Owner(b.Shard))
+		to := blockOf(layout.Owner(b.Shard))
+		to.Shards, to.Shard = b.Shards, b.Shard
+	case layout.Owners == 1:
+		addWhole(0)
 	default:
 		var record dictsnapshot.Record
 		records := b.Records()
@@ -106,6 +110,9 @@ type blockLoad struct {
 	keys    [loadGroup]Key
 	slots   [dictionarySlots]uint16 // by Record.Number: the store's dictionary slot plus 1, or 0 if it isn't known yet
 
+	depth           uint8  // see pageDepth
+	lowest, highest uint64 // of the hashes so far
+
 	_ [lineBytes]byte
 }
 
@@ -127,13 +134,17 @@ func (s *Space) loadBlock(l *Items, now Millis) error {
 	z.warm.blind = true
 	defer func() { z.warm.blind = false }()
 	l.anyFirm = l.anyFirm || b.Firm
-	w := &blockLoad{block: b, useTime: l.UseTime, call: Call{DB: b.db, Now: now, Marks: Unheard}}
+	w := &blockLoad{block: b, useTime: l.UseTime, call: Call{DB: b.db, Now: now, Marks: Unheard}, lowest: math.MaxUint64}
+	if last := &z.pageDepth; b.placed() && last.db == b.db && last.shard == b.Shard {
+		w.depth = last.depth
+	}
 	for records := b.Records(); ; {
 		n := w.readGroup(s, &records)
 		if n == 0 {
 			if err := records.Err(); err != nil {
 				return damagedBlock(err)
 			}
+			z.pageDepth = pageDepth{b.db, b.Shard, w.expectedDepth(st)}
 			return nil
 		}
 		for i := range n {
@@ -144,15 +155,50 @@ func (s *Space) loadBlock(l *Items, now Millis) error {
 	}
 }
 
+// placed reports whether the block's keys are known to belong to its Shard.
+func (b *itemBlock) placed() bool { return b.Trusted && b.Shards != 0 }
+
+// pageDepth is the depth that the pages of a dict will reach, going by the last block that was loaded into it. When keys
+// arrive in the order of their hashes, every split would move a full page, only to leave one of its halves empty. So
+// the loader splits pages to this depth while they are still empty.
+type pageDepth struct {
+	db, shard int
+	depth     uint8
+}
+
+// expectedDepth estimates a pageDepth from how close together the block's hashes are. It errs on the low side.
+func (w *blockLoad) expectedDepth(st *store) uint8 {
+	keys := w.block.Count - w.block.expired
+	if keys < 2*splitAt || !w.block.placed() {
+		return 0
+	}
+	all := uint64(keys) << 32 / ((w.highest-w.lowest)>>32 + 1)
+	return min(uint8(bits.Len64(all/(splitAt+splitAt/5))), st.maxDepth-1)
+}
+
+// deepen splits the page for a hash until it has the given depth. The dict must not be empty.
+func (d *dict) deepen(hash uint64, depth uint8) {
+	for d.st.head(d.pageOf(hash)).depth < depth {
+		d.touch(d.pageOf(hash))
+		d.split(d.pageOf(hash), hash)
+	}
+}
+
 // readGroup reads the next records that have not expired, and returns their number.
 func (w *blockLoad) readGroup(s *Space, records *dictsnapshot.RecordReader) (n int) {
 	for n < loadGroup && records.Next(&w.records[n]) {
-		if r := &w.records[n]; w.block.skips(r) {
+		r := &w.records[n]
+		if w.block.skips(r) {
 			w.block.expired++
-		} else {
-			s.layout.SetKey(&w.keys[n], r.Key)
-			n++
+			continue
 		}
+		if k := &w.keys[n]; w.block.placed() {
+			k.Bytes, k.Hash, k.Shard = r.Key, hash(r.Key, s.layout.HashKey), int32(w.block.Shard)
+			w.lowest, w.highest = min(w.lowest, k.Hash), max(w.highest, k.Hash)
+		} else {
+			s.layout.SetKey(k, r.Key)
+		}
+		n++
 	}
 	prefetch.Slice(records.Unread(loadGroup * 2 * lineBytes)) // another core has written the block
 	w.prefetchPages(s, w.keys[:n])
@@ -193,10 +239,12 @@ func (w *blockLoad) load(s *Space, k *Key, r *dictsnapshot.Record) (err error) {
 		return errOtherShard
 	}
 	st, d := sh.st, sh.home(c.DB, k).need(c.DB)
-	if _, _, exists := d.find(k.Hash, k.Bytes); exists {
+	if pn, _, exists := d.find(k.Hash, k.Bytes); exists {
 		return errTwice
+	} else if len(d.dir) > 0 && st.head(pn).depth < w.depth {
+		d.deepen(k.Hash, w.depth)
 	}
-	if !s.admits(c.DB, k, 1) {
+	if st.deep && !s.admits(c.DB, k, 1) {
 		return errors.New(errCrowded)
 	}
 	c.bringsUse = st.takesUse(r.Use)
@@ -211,11 +259,13 @@ func (w *blockLoad) load(s *Space, k *Key, r *dictsnapshot.Record) (err error) {
 		s.put(c, c.DB, k, v, r.Deadline)
 		it = s.locate(c.DB, k)
 	}
-	if c.bringsUse {
-		st.setUse(it, r.Use, w.useTime, c.Now)
-	}
 	if l := st.lhd; l != nil && r.Use.HasTicks && w.block.Policy == lhd.StoredVersion {
-		l.setState(it.s, lhd.FromStored(r.Class, uint32(r.Use.Ticks), l.shared.tick()))
+		tick := l.shared.tick()
+		state := lhd.FromStored(r.Class, uint32(r.Use.Ticks), tick)
+		l.setState(it.s, state)
+		l.shared.times.note(tick-lhd.Tick(state.Age(tick)), c.Now-1000*Millis(r.Use.Idle))
+	} else if c.bringsUse {
+		st.setUse(it, r.Use, w.useTime, c.Now)
 	}
 	if st.curve.Tracks(k.Hash) {
 		s.trackWrite(c, k)
@@ -256,7 +306,9 @@ func (w *blockLoad) loadCompressed(s *Space, d *dict, k *Key, r *dictsnapshot.Re
 	}
 	it = d.item(d.insert(k.Hash))
 	it.s.ref, it.s.meta = st.newCompressedIn(int(*slot-1), k.Bytes, r.Bytes, r.RawLength), flags
-	it.adopt()
+	if r.Form != dictsnapshot.String {
+		it.adopt()
+	}
 	if !c.bringsUse {
 		it.s.setClock(st.stamp(c.Now))
 	}

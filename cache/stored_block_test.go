@@ -132,6 +132,20 @@ func TestABlockEndsBeforeItsValuesAreTooLongToCheck(t *testing.T) {
 	assert.Equal(t, c.state(), got.state())
 }
 
+func TestALoadInTheOrderOfThePagesMakesNoMoreOfThem(t *testing.T) {
+	layout := Layout{Shards: 1, Owners: 1, Databases: 1}
+	c, ordered := compressingIn(t, layout), compressingIn(t, layout)
+	c.all.AcceptCompressed()
+	for i := range 20_000 {
+		c.do("SET", rowKey(i), "v")
+	}
+	require.NoError(t, ordered.loadBlocks(c.blockFile(), true))
+	assert.Equal(t, c.state(), ordered.state())
+	st := ordered.keys.stores[0]
+	assert.NotZero(t, st.compression.pageDepth.depth)
+	assert.InEpsilon(t, c.keys.stores[0].pages.live, st.pages.live, 0.02)
+}
+
 var lhdForBlocks = Eviction{Order: LeastHitDensity, Samples: 5, Dense: true, Limit: 1 << 20}
 
 // withLHDHistory returns a client whose keys have many different states, and whose policy remembers deleted keys.
@@ -253,7 +267,7 @@ func TestMalformedBlocksFailTheLoad(t *testing.T) {
 	misplaced := blockValue(func(b *dictsnapshot.Block) {
 		b.Shards, b.Shard = 16, int(newCompressing(t).keys.layout.Key(good.Key).Shard^1)
 	}, good)
-	assert.ErrorIs(t, newCompressing(t).loadBlocks(fileOfBlock(misplaced), true), errOtherShard)
+	assert.ErrorIs(t, newCompressing(t).loadBlocks(fileOfBlock(misplaced), false), errOtherShard)
 }
 
 // No block crashes a reader, and one that a server loads has the same keys as its standard form.

@@ -27,9 +27,16 @@ const (
 
 // Limits of the format. They bound the memory and the time that one block can demand.
 const (
-	MaxKey          = 1024    // bytes of a record's key
-	maxRawBytes     = 4 << 20 // total raw length of a block's values
+	MaxKey          = 1024      // bytes of a record's key
+	MaxBytes        = 1<<21 - 1 // bytes of a record's value
+	maxIdle         = 1<<24 - 1 // seconds; a longer idle time is reduced to this
+	maxRawBytes     = 4 << 20   // total raw length of a block's values
 	maxDictionaries = 256
+)
+
+const (
+	keyBits       = 11 // width of a record's key length
+	longestHeader = 24 // bytes of a record before its key
 )
 
 // The flags of a record. The two lowest bits are its Form.
@@ -50,8 +57,8 @@ var errRecord = errors.New("a record is malformed")
 type Block struct {
 	Kind BlockKind
 
-	// Shards and Shard say that the writer had that many shards, and that all keys belong to the same one. Shards is 0
-	// if that is unknown. In a History block, they refer to shard actors instead.
+	// Shards and Shard say that the writer had that many shards, and that all keys belong to the same one. The shards
+	// are equal ranges of slots. Shards is 0 if that is unknown. In a History block, both refer to shard actors instead.
 	Shards, Shard int
 
 	Policy int // version of the eviction policy's stored state, or 0 if the block has none
@@ -115,28 +122,25 @@ func flag(set bool, bit byte) byte {
 	return 0
 }
 
-// Add appends a record to the block.
+// Add appends a record to the block. Its Bytes must not be longer than MaxBytes.
 func (b *Block) Add(r *Record) {
-	dst := append(b.Body, byte(r.Form)|flag(r.Deadline != 0, hasDeadline)|flag(r.Use.HasIdle, hasIdle)|
-		flag(r.Use.HasFreq, hasFrequency)|flag(r.Use.HasTicks, hasAge)|flag(r.Converted, converted)|
+	le, use := binary.LittleEndian, &r.Use
+	dst := append(b.Body, byte(r.Form)|flag(r.Deadline != 0, hasDeadline)|flag(use.HasIdle, hasIdle)|
+		flag(use.HasFreq, hasFrequency)|flag(use.HasTicks, hasAge)|flag(r.Converted, converted)|
 		flag(r.Compressed, compressed))
-	if r.Deadline != 0 {
-		dst = binary.LittleEndian.AppendUint64(dst, uint64(r.Deadline))
-	}
-	if r.Use.HasIdle {
-		dst = binary.AppendUvarint(dst, uint64(min(r.Use.Idle, math.MaxInt32)))
-	}
-	if r.Use.HasFreq {
-		dst = append(dst, r.Use.Freq)
-	}
-	if r.Use.HasTicks {
-		dst = append(dst, byte(r.Use.Ticks), byte(r.Use.Ticks>>8), r.Class)
-	}
+	dst = le.AppendUint32(dst, uint32(len(r.Bytes)<<keyBits|len(r.Key)))
 	if r.Compressed {
-		dst = binary.AppendUvarint(append(dst, byte(r.Number)), uint64(r.RawLength))
+		dst = le.AppendUint32(dst, uint32(r.RawLength<<8|r.Number))
 	}
-	dst = binary.AppendUvarint(dst, uint64(len(r.Key)))
-	dst = binary.AppendUvarint(dst, uint64(len(r.Bytes)))
+	if r.Deadline != 0 {
+		dst = le.AppendUint64(dst, uint64(r.Deadline))
+	}
+	if use.HasIdle || use.HasFreq {
+		dst = le.AppendUint32(dst, min(use.Idle, maxIdle)<<8|uint32(use.Freq))
+	}
+	if use.HasTicks {
+		dst = append(le.AppendUint16(dst, use.Ticks), r.Class)
+	}
 	b.Body = append(append(dst, r.Key...), r.Bytes...)
 	b.Count++
 }
@@ -144,10 +148,11 @@ func (b *Block) Add(r *Record) {
 // RecordReader visits the records of a block. It checks their structure, but not their compressed bytes; see
 // Piece.Check.
 type RecordReader struct {
-	in           input
+	rest         []byte
 	dictionaries []*dictcodec.Dictionary
 	left         int
 	rawBytes     int
+	failed       bool
 }
 
 // Records returns a reader of the block's records. A hint has none.
@@ -155,56 +160,61 @@ func (b *Block) Records() RecordReader {
 	if b.Kind != Records {
 		return RecordReader{}
 	}
-	return RecordReader{in: input{rest: b.Body}, dictionaries: b.Dictionaries, left: b.Count}
+	return RecordReader{rest: b.Body, dictionaries: b.Dictionaries, left: b.Count}
 }
 
 // Next reads the next record into r, which then aliases the block. It returns false at the end, and after an error.
 func (rr *RecordReader) Next(r *Record) bool {
-	in := &rr.in
-	if rr.left == 0 || in.failed {
+	if rr.left == 0 || rr.failed {
 		return false
 	}
-	flags := in.byte()
+	// With a header of the greatest length, one check at the end replaces a check for each field.
+	le, header := binary.LittleEndian, rr.rest
+	if len(header) < longestHeader {
+		var padded [longestHeader]byte
+		copy(padded[:], header)
+		header = padded[:]
+	}
+	flags, lengths, at := header[0], int(le.Uint32(header[1:])), 5
+	keyLength, length := lengths&(1<<keyBits-1), lengths>>keyBits&MaxBytes
 	r.Form, r.Converted, r.Compressed = Form(flags&formMask), flags&converted != 0, flags&compressed != 0
-	r.Deadline, r.Class, r.Dictionary = 0, 0, nil
-	r.Use = rdb.Use{HasIdle: flags&hasIdle != 0, HasFreq: flags&hasFrequency != 0, HasTicks: flags&hasAge != 0}
-	if flags&hasDeadline != 0 {
-		r.Deadline = int64(in.uint64())
-	}
-	if r.Use.HasIdle {
-		r.Use.Idle = uint32(in.number(math.MaxInt32))
-	}
-	if r.Use.HasFreq {
-		r.Use.Freq = in.byte()
-	}
-	if r.Use.HasTicks {
-		r.Use.Ticks, r.Class = uint16(in.byte())|uint16(in.byte())<<8, in.byte()
-	}
-	if r.Compressed {
-		if r.Number, r.RawLength = int(in.byte()), in.number(longestCompressed); r.Number < len(rr.dictionaries) {
-			r.Dictionary = rr.dictionaries[r.Number]
-		}
-	}
-	keyLength, length := in.number(MaxKey), in.number(maxRawBytes)
-	r.Key, r.Bytes = in.bytes(keyLength), in.bytes(length)
+	r.RawLength, r.Deadline, r.Class, r.Use = length, 0, 0, rdb.Use{}
 	valid := r.Form == String && !r.Converted
 	if r.Compressed {
-		valid = (valid || r.Form == Document && !r.Converted || r.Form == SmallHash) &&
-			r.Dictionary != nil && r.RawLength > 0 && length > 0
-	} else {
-		r.RawLength = length
+		r.Number, r.RawLength, at = int(header[at]), int(le.Uint32(header[at:])>>8), at+4
+		valid = (valid || r.Form == Document && !r.Converted || r.Form == SmallHash) && length > 0 &&
+			r.RawLength > 0 && r.RawLength <= longestCompressed &&
+			r.Number < len(rr.dictionaries) && rr.dictionaries[r.Number] != nil
+	}
+	if flags&hasDeadline != 0 {
+		r.Deadline, at = int64(le.Uint64(header[at:])), at+8
+	}
+	if flags&(hasIdle|hasFrequency) != 0 {
+		r.Use.HasIdle, r.Use.HasFreq = flags&hasIdle != 0, flags&hasFrequency != 0
+		r.Use.Freq, r.Use.Idle, at = header[at], le.Uint32(header[at:])>>8, at+4
+	}
+	if flags&hasAge != 0 {
+		r.Use.HasTicks, r.Use.Ticks, r.Class, at = true, le.Uint16(header[at:]), header[at+2], at+3
 	}
 	rr.left, rr.rawBytes = rr.left-1, rr.rawBytes+r.RawLength
-	in.failed = in.failed || !valid || r.Deadline < 0 || rr.rawBytes > maxRawBytes
-	return !in.failed
+	value, end := at+keyLength, at+keyLength+length
+	if !valid || keyLength > MaxKey || end > len(rr.rest) || r.Deadline < 0 || rr.rawBytes > maxRawBytes {
+		rr.failed = true
+		return false
+	}
+	r.Key, r.Bytes, rr.rest = rr.rest[at:value:value], rr.rest[value:end:end], rr.rest[end:]
+	if r.Dictionary = nil; r.Compressed {
+		r.Dictionary = rr.dictionaries[r.Number]
+	}
+	return true
 }
 
 // Unread returns up to n of the bytes that Next will read next.
-func (rr *RecordReader) Unread(n int) []byte { return rr.in.rest[:min(n, len(rr.in.rest))] }
+func (rr *RecordReader) Unread(n int) []byte { return rr.rest[:min(n, len(rr.rest))] }
 
 // Err returns an error unless Next has read the whole block.
 func (rr *RecordReader) Err() error {
-	if rr.in.failed || len(rr.in.rest) > 0 {
+	if rr.failed || len(rr.rest) > 0 {
 		return errRecord
 	}
 	return nil

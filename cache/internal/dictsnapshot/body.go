@@ -166,20 +166,6 @@ func (in *input) number(limit int) int {
 	return int(n)
 }
 
-func (in *input) byte() byte {
-	if b := in.bytes(1); b != nil {
-		return b[0]
-	}
-	return 0
-}
-
-func (in *input) uint64() uint64 {
-	if b := in.bytes(8); b != nil {
-		return binary.LittleEndian.Uint64(b)
-	}
-	return 0
-}
-
 func (in *input) bytes(n int) (b []byte) {
 	if n > len(in.rest) {
 		in.failed = true

@@ -44,17 +44,17 @@
 //	block       | head | BlockVersion | kind | shards | shard | policy | number of records | body |
 //
 //	Records     | record | record | ...
-//	record      | flags (1) | deadline (8)? | idle seconds? | frequency (1)? | age (2), class (1)? |
-//	            | dictionary (1), raw length? | key length | length | key | bytes |
+//	record      | flags (1) | length * 2048 + key length (4) | dictionary (1), raw length (3)? | deadline (8)? |
+//	            | frequency (1), idle seconds (3)? | age (2), class (1)? | key | bytes |
 //	flags       | compressed | converted | age | frequency | idle | deadline | Form (2 bits) |     highest bit first
 //
 //	Placement   | hash key (16) |                                       the first block of a dump
 //	Model       | counts | age (2) | age (2) | ...                      one age for each step of lhd.Turnover
 //	History     | hash mark (8) | all slots (4) | first slot (4) | slot (4) | slot (4) | ...
 //
-// Numbers with a size are little-endian. A field with a question mark is present if its flag is set. The head has one
-// reference for each number that a record can give as its dictionary. [Block] and [Record] explain the other fields.
-// Package lhd defines classes, counts and slots, and policy is its StoredVersion.
+// Numbers with a size are little-endian. A field with a question mark is present if one of its flags is set. The head
+// has one reference for each number that a record can give as its dictionary. [Block] and [Record] explain the other
+// fields. Package lhd defines classes, counts and slots, and policy is its StoredVersion.
 //
 // A record holds a raw string, or a compressed String, Document or SmallHash. Any other value is an ordinary item
 // between the blocks, and so is a key that changed during the save. A new data type therefore needs no new version.
