@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // catalogue returns a source of values, each of which names some of so many articles.
@@ -95,5 +96,37 @@ func TestACacheThatEvictsPutsOffSmallGains(t *testing.T) {
 	} {
 		_, due := last.next(&tt.family, tt.node)
 		assert.Equal(t, tt.due, due, name)
+	}
+}
+
+func TestRecompressionWaitsUntilItFreesEnoughMemory(t *testing.T) {
+	for name, tt := range map[string]struct {
+		node    Activity
+		revised bool
+	}{
+		"a small cache":                   {Activity{Bytes: 1e7, AllKeys: true}, true},
+		"a large cache":                   {Activity{Bytes: 1e12, AllKeys: true}, false},
+		"a server that may reject writes": {Activity{Bytes: 1e12}, true},
+	} {
+		var trainer Trainer
+		trainer.Observe(tt.node)
+		runRound(&trainer, catalogue(1, 10), 1e5, tt.node.AllKeys)
+		first := trainer.Plan()
+		require.Equal(t, 1, first.Revision(), "%s: raw values never wait", name)
+
+		for _, seed := range []uint64{1, 2} { // the first round measures the ratio that the second one falls short of
+			trainer.Observe(tt.node)
+			runRound(&trainer, catalogue(seed, 10), 1e5, tt.node.AllKeys)
+		}
+		assert.NotSame(t, first.For(String, testKey), trainer.Plan().For(String, testKey), name)
+		assert.Equal(t, tt.revised, trainer.Plan().Revision() > 1, name)
+	}
+}
+
+func TestSmallSavingsAddUpToARecompressionPass(t *testing.T) {
+	trainer := Trainer{plan: new(Plan), prefersSpeed: true, bytes: 1000 * passPart}
+	for i := range 8 {
+		trainer.requestPass(300, false)
+		assert.Equal(t, (i+1)/4, trainer.Plan().Revision())
 	}
 }
