@@ -40,6 +40,10 @@
 // loop is in assembly. With AVX2 and BMI2, so is the encoder, which halves its time. The assembly kernels produce the
 // same bytes as the Go code, and a fuzz target compares them.
 //
+// With several dictionaries in use, encoding mostly waits for their tables to return to the CPU cache. Queuing new
+// values raw and encoding them by dictionary saves a third of the encoder's time, but storing and finding each value a
+// second time costs as much.
+//
 // compress/flate with a preset dictionary takes 25 times as long, because it prepares that dictionary for each value. A
 // format like LZ4, without a prefix code, leaves values nearly 50% larger.
 package dictcodec
