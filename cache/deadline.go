@@ -1,10 +1,21 @@
 package cache
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"duva/cache/internal/prefetch"
+)
 
 // deadline returns the deadline of an item, which must have one.
 func (st *store) deadline(pn, i uint32) Millis {
 	return st.deadlines.at(st.head(pn).deadlines - 1)[i&(pagePlaces-1)]
+}
+
+// prefetchDeadline starts to load the deadline for a place into the CPU cache.
+func (st *store) prefetchDeadline(pn, i uint32) {
+	if n := st.head(pn).deadlines; n != 0 {
+		prefetch.Value(&st.deadlines.at(n - 1)[i&(pagePlaces-1)])
+	}
 }
 
 // putDeadline stores the deadline of an item that has none yet.

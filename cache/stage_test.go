@@ -1,7 +1,10 @@
 package cache
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -120,4 +123,28 @@ func TestStagingReadsOnlyPlacesInUse(t *testing.T) {
 		b.Add(&Call{Cmd: find, Keys: []Key{*absent}, Now: p.now})
 	}
 	p.space.Run(&b)
+}
+
+func TestALargeStorePrefetchesWithoutChangingAnyReply(t *testing.T) {
+	l := newLimited(t, LeastHitDensity, 1, 2<<20)
+	l.flood(50_000, 8)
+	require.GreaterOrEqual(t, l.all.stores[0].pages.live, largeStore)
+	require.Positive(t, l.all.stores[0].historyBytes())
+	var b Batch
+	var want strings.Builder
+	add := func(reply string, words ...string) {
+		args := bytes.Fields([]byte(strings.Join(words, " ")))
+		b.Add(&Call{Cmd: l.table.Lookup(args[0]), Args: args, Keys: []Key{l.all.layout.Key(args[1])}, Now: l.now})
+		want.WriteString(reply)
+	}
+	for _, step := range [][]string{
+		{"$-1\r\n", "get"}, {"+OK\r\n", "set", "v", "ex", "9"}, {"$1\r\nv\r\n", "get"}, {":9\r\n", "ttl"}, {":1\r\n", "del"},
+	} {
+		for i := range 500 {
+			add(step[0], slices.Concat(step[1:2], []string{fmt.Sprint("staged", i)}, step[2:])...)
+		}
+	}
+	l.all.Run(&b)
+	assert.Equal(t, want.String(), string(b.Reply.Buf))
+	checkKeyspace(t, l.keys)
 }
