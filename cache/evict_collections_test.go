@@ -20,12 +20,14 @@ var collect = map[string]func(l *limited, key string, bytes int){
 }
 
 // Each tag is written after its entries, and is as large as all of them. So LRU evicts the entries first. Under LHD,
-// the share of entries without a tag swings between 1% and 15%, so the test averages it over many points in time.
+// the share of entries without a tag swings between 1% and 15%, so the test averages it over many points in time
+// and two seeds.
 func TestTagsDoNotLeaveBeforeTheirEntries(t *testing.T) {
 	simtest.Slow(t)
 	const tags, entries, sampleInterval = 800, 10, 200
-	untagged := func(order Order, add func(*limited, string, int)) float64 {
+	untagged := func(order Order, add func(*limited, string, int), seed uint64) float64 {
 		l, found, lost := newLimited(t, order, 2, 1<<20), 0.0, 0.0
+		l.calls = seed * 1e6
 		for i := range tags * entries {
 			l.write(strconv.Itoa(i), 300)
 			if i%entries == entries-1 {
@@ -44,7 +46,8 @@ func TestTagsDoNotLeaveBeforeTheirEntries(t *testing.T) {
 		return lost / found
 	}
 	for name, add := range collect {
-		assert.Less(t, untagged(LeastHitDensity, add), untagged(LeastRecent, add)+0.02, name)
+		mean := (untagged(LeastHitDensity, add, 0) + untagged(LeastHitDensity, add, 1)) / 2
+		assert.Less(t, mean, untagged(LeastRecent, add, 0)+0.02, name)
 	}
 }
 

@@ -308,7 +308,19 @@ func TestEvictionsAfterAChangeOfThePolicyReadNoNamesOfProtectedKeys(t *testing.T
 	l.flood(2000, 500)
 	l.setPolicy(LeastHitDensity)
 	l.flood(50, 500)
-	assert.Zero(t, l.all.stores[0].lhd.careful, "such a search takes ten times as long")
+	st := l.all.stores[0]
+	var runs [sampleBatch]sampleRun
+	r, budget := draws(1), duePages
+	batch := st.drawRuns(runs[:], maxRunGroups, &r, &budget)
+	st.lhd.ratings = new(ratings)
+	for n := range batch {
+		st.findEvictable(&batch[n], maxRunGroups)
+		st.lhd.rateRun(&batch[n], n, batch[n].items, true, l.now)
+	}
+	st.lhd.ratings.byScore.start(len(batch))
+	best, ok := st.lhd.ratings.byScore.pop(batch)
+	require.True(t, ok)
+	assert.True(t, best.protected(), "checking the names of all samples takes ten times as long")
 }
 
 func TestIdleTimesAreTrueOrRefusedAroundLHD(t *testing.T) {

@@ -19,25 +19,16 @@ const (
 	// If searchRounds rounds find only protected keys, all keys are probably protected. Up to restedSearches later
 	// searches then give up at the first round that finds no others.
 	restedSearches = 128
-	// carefulSearches is how many searches check the prefix of every promising candidate, once a candidate has turned
-	// out to be protected by its prefix.
-	carefulSearches = 4
 )
 
 // search fills store.found. The result holds either only unprotected keys or only protected keys.
 func (l *lhdStore) search(now Millis, seed uint64) {
 	found, r, budget := &l.st.found, draws(seed), duePages
-	l.careful, l.resting = max(0, l.careful-1), max(0, l.resting-1)
+	l.resting = max(0, l.resting-1)
 	l.oldest.n, l.oldest.limit = 0, found.limit
 	defer l.replaceCollections()
 	for round := 1; ; round++ {
 		l.st.drawSamples(&r, &budget, seed, now)
-		// Checking a prefix costs a CPU cache miss. So unless this is a careful search, check only the best candidates,
-		// and start over if one of them is protected by its prefix.
-		if l.careful == 0 && slices.ContainsFunc(found.best[:found.n], l.spares) {
-			found.n = 0
-			continue
-		}
 		if round < searchRounds && l.expectsBetter(found) {
 			continue
 		}
@@ -73,55 +64,46 @@ func (l *lhdStore) expectsBetter(found *candidates) bool {
 
 func (c candidate) protected() bool { return c.score>>scoreAgeBits == 0 }
 
-// propose adds a candidate to the search. In a careful search, unprotected candidates are queued for addProposed, which
-// runs after each batch of samples.
-func (l *lhdStore) propose(c candidate) {
-	if l.careful > 0 && !c.protected() {
-		l.proposed = append(l.proposed, c)
-	} else {
-		l.st.found.add(c)
-	}
-}
-
-// addProposed adds the queued candidates, best first, until the rest can't make it into the result.
-func (l *lhdStore) addProposed() {
+// addBest adds the best of the rated items to the candidates. Checking an item's prefix costs a CPU cache miss, so it
+// checks only those that would otherwise make it into the result, several at a time.
+func (l *lhdStore) addBest(batch []sampleRun) {
 	found := &l.st.found
-	l.st.prefetchRecords(l.proposed)
-	for rest := l.proposed; len(rest) > 0; rest = rest[1:] {
-		at, c := 0, rest[0]
-		for i, other := range rest {
-			if other.score > c.score {
-				at, c = i, other
+	var next [maxVictims]candidate
+	for wanted := found.limit; wanted > 0; {
+		n := 0
+		for ; n < wanted; n++ {
+			c, ok := l.ratings.byScore.pop(batch)
+			if !ok || !found.wants(c) {
+				break
+			}
+			if next[n] = c; !c.protected() {
+				l.st.prefetchKey(c)
 			}
 		}
-		if found.n == found.limit && c.score <= found.best[found.n-1].score {
-			break
+		for _, c := range next[:n] {
+			if l.spares(c) {
+				c.score &= 1<<scoreAgeBits - 1
+			}
+			found.add(c)
 		}
-		if l.spares(c) {
-			c.score &= 1<<scoreAgeBits - 1
+		if n < wanted {
+			return
 		}
-		found.add(c)
-		copy(rest[1:], rest[:at])
+		wanted = found.limit - found.reaching(next[n-1].score)
 	}
-	l.proposed = l.proposed[:0]
 }
 
-// spares reports whether a candidate is protected only because its prefix is small. If so, the next searches are
-// careful ones; see carefulSearches.
+// spares reports whether a candidate is protected only because its prefix is small.
 func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]
 	state, tagged := l.state(s)
 	age := state.Age(l.shared.tick())
-	if !tagged { // as in rateGroup, assume that it was accessed just before LHD was enabled
+	if !tagged { // as in rateUntagged, assume that it was accessed just before LHD was enabled
 		age = uint32(l.shared.tick())
 	}
-	if c.protected() || c.score == expiredScore || age >= l.shared.protection[lhd.Grades-1].Load() {
+	if c.protected() || age >= l.shared.protection[lhd.Grades-1].Load() {
 		return false
 	}
 	grade := int(l.st.prefixes.shared.small.Load().Of(l.st.key(s.ref)) * (lhd.Grades - 1))
-	if age >= l.shared.protection[grade].Load() {
-		return false
-	}
-	l.careful = carefulSearches
-	return true
+	return age < l.shared.protection[grade].Load()
 }

@@ -92,7 +92,8 @@ func meanInstructions(b *testing.B, program string, command []string) (mean floa
 // periodicWork matches the functions that sample the keys. Their work goes by the clock, so under Valgrind it would
 // count some 40 times too much.
 var periodicWork = regexp.MustCompile(`prefixSampler|sampleRead|internal/(prefix|hitcurve)\.|CmpFunc|cmpbody|Compare|` +
-	`SampleReads|rateGroup|ratedSize|drawSamples|samplePage|randomPage|hasVictims|candidates|survey`)
+	`SampleReads|rateGroup|rateRun|ratedSize|drawSamples|drawRuns|findEvictable|tournament|highest|` +
+	`samplePage|randomPage|hasVictims|candidates|survey`)
 
 // countInstructions runs a server from its start to its end. In the command, which may be nil, # stands for a number,
 // and % for one of a few. The cost of a single key would depend on whether MEMORY CURVE happens to sample it.
