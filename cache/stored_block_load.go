@@ -158,9 +158,9 @@ func (s *Space) loadBlock(l *Items, now Millis) error {
 // placed reports whether the block's keys are known to belong to its Shard.
 func (b *itemBlock) placed() bool { return b.Trusted && b.Shards != 0 }
 
-// pageDepth is the depth that the pages of a dict will reach, going by the last block that was loaded into it. When keys
-// arrive in the order of their hashes, every split would move a full page, only to leave one of its halves empty. So
-// the loader splits pages to this depth while they are still empty.
+// pageDepth is the depth that the pages of a dict will reach, going by the last block that was loaded into it. When
+// keys arrive in the order of their hashes, every split would move a full page, only to leave one of its halves empty.
+// So the loader splits pages to this depth while they are still empty.
 type pageDepth struct {
 	db, shard int
 	depth     uint8
