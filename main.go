@@ -20,7 +20,7 @@
 //  2. The RESP parser (resp/parser.go) turns the bytes into a command.
 //  3. The client's session (cluster/session/session.go) checks permissions and finds the shard that owns k.
 //  4. The command is sent to the mailbox (actor/mailbox.go) of that shard's actor (cluster/node/shardactor.go).
-//  5. The shard actor batches it with other writes into a log entry (cluster/internal/commit/pipeline.go).
+//  5. The shard actor batches it with other writes into a log entry (cluster/commit/pipeline.go).
 //  6. The election and replication loop (cluster/replica/driver.go) feeds the entry to Raft (raft/machine.go), appends
 //     it to the write-ahead log (persist/log.go), and sends it to the followers.
 //  7. Once a quorum has stored the entry, the shard actor runs the command on the keyspace (cache/call.go and
@@ -29,7 +29,7 @@
 // A standalone server without a write-ahead log skips steps 5 and 6. So does a read, although in a cluster it first
 // confirms by default that this node is still the leader.
 //
-// In the background, the UDP failure detector (cluster/liveness/watch.go) exchanges heartbeats with the other nodes,
+// In the background, the UDP failure detector (cluster/member/liveness/watch.go) exchanges heartbeats with the other nodes,
 // and gossip/machine.go decides which of them are alive. Its socket is in cluster/netio/packets.go. The member actor
 // (cluster/actor.go) uses the result to decide where replicas and leaders belong.
 //

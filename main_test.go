@@ -1,6 +1,6 @@
 package main
 
-// The other tests of the program lie in cluster/daemon and cluster/internal/tests.
+// The other tests of the program lie in cluster/daemon and cluster/tests.
 
 import (
 	"bufio"

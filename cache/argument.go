@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/resp"
 )
 

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/replicacmd"
+import "duva/cache/replicacmd"
 
 // bitmapCommands are the commands that treat strings as bitmaps.
 var bitmapCommands = []Command{

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"duva/cache/internal/longdouble"
-	"duva/cache/internal/module"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/module"
+	"duva/cache/stream/streamcmd"
 )
 
 // Blocking commands, such as BLPOP, wait until one of their keys has a value. The cache only runs them once: if there is no

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/bloom"
+import "duva/cache/bloom"
 
 // bloomCommands defines the Bloom filter commands. The Since field is the RedisBloom version that introduced each one.
 var bloomCommands = []Command{

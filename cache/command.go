@@ -3,7 +3,7 @@ package cache
 import (
 	"strings"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 )
 
 // Command is one row of the command table. The arity check, routing, access flags, COMMAND INFO and DOCS, the hints

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"duva/cache/internal/dictcodec"
+	"duva/cache/compress/dictcodec"
 	"duva/cache/internal/slab"
 	"duva/cache/types"
 )

@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/dictcodec"
+	"duva/cache/compress/dictcodec"
 	"duva/resp"
 )
 

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/dictcodec"
+import "duva/cache/compress/dictcodec"
 
 // An edit to a compressible value normally leaves it raw and warm (tracked in the pool of decompressed values; see
 // compress_warm.go). The value is compressed only when it cools, that is, leaves the pool, so that a hash with a busy

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"duva/cache/internal/dictcodec"
-	"duva/cache/internal/dictcodec/training"
+	"duva/cache/compress/dictcodec"
+	"duva/cache/compress/training"
 	"duva/cache/types"
 )
 

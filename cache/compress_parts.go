@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"duva/cache/internal/dictcodec"
+	"duva/cache/compress/dictcodec"
 	"duva/cache/internal/slab"
 	"duva/resp"
 )

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 )
 
 func TestWritesCountTowardsASurveyByTheirCompressedSize(t *testing.T) {

@@ -3,7 +3,7 @@ package cache
 import (
 	"sync/atomic"
 
-	"duva/cache/internal/dictcodec"
+	"duva/cache/compress/dictcodec"
 )
 
 // Frequently used values are "warm": they are kept decompressed so that commands don't have to decode them. A value

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )

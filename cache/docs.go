@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/resp"
 )
 

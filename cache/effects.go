@@ -3,8 +3,8 @@ package cache
 import (
 	"bytes"
 
-	"duva/cache/internal/json"
-	"duva/cache/internal/replicacmd"
+	"duva/cache/json"
+	"duva/cache/replicacmd"
 	"duva/persist/rdb"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 	"duva/resp"
 )
 

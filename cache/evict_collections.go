@@ -3,7 +3,7 @@ package cache
 import (
 	"slices"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // An application reloads a cached value after a miss, but it can't reload a collection (a set, sorted set, list or

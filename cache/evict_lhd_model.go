@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // sharedModel is the single lhd.Model for a keyspace. With one model per owner (shard actor), a node with many cores

@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/bits"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // scoreAgeBits is the width of the age field, which is the low part of an LHD score. The high part holds the float32

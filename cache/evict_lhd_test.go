@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/resp"
 )
 

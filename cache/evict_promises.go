@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // LHD makes two guarantees, whatever its model predicts. A key is kept until a quarter of the memory has been written

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // Each replica sees all writes, but only its own reads. Replicas that serve reads therefore send each other lists of

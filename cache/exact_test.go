@@ -14,8 +14,8 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cache/internal/commandgen"
 	"duva/cache/script"
+	"duva/cache/tests/commandgen"
 	"duva/resp"
 )
 

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/replicacmd"
+import "duva/cache/replicacmd"
 
 const (
 	geoUnits   = "<M|KM|FT|MI>"

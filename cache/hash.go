@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache/internal/longdouble"
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"

@@ -3,7 +3,7 @@ package cache
 import (
 	"math"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 	"duva/cache/types"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"duva/cache/internal/hitcurve"
+	"duva/cache/evict/hitcurve"
 )
 
 // This file tracks a sample of the keys for MEMORY CURVE, under any eviction policy. Package hitcurve explains the

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/replicacmd"
+import "duva/cache/replicacmd"
 
 // hyperLogLogCommands are the commands for HyperLogLogs.
 var hyperLogLogCommands = []Command{

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"duva/cache/internal/json"
-	"duva/cache/internal/search"
+	"duva/cache/json"
+	"duva/cache/search"
 	"duva/cache/types"
 )
 

@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/search"
+	"duva/cache/search"
 	"duva/resp"
 )
 

@@ -3,7 +3,7 @@ package cache
 import (
 	"strconv"
 
-	"duva/cache/internal/json"
+	"duva/cache/json"
 	"duva/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/internal/jsondoc"
+	"duva/cache/json/jsondoc"
 	"duva/persist/rdb"
 	"duva/resp"
 )

@@ -3,7 +3,7 @@ package cache
 import (
 	"slices"
 
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/resp"
 )
 

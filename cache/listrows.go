@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/replicacmd"
+import "duva/cache/replicacmd"
 
 var listCommands = []Command{
 	{Name: "blmove", Syntax: "source destination <LEFT|RIGHT> <LEFT|RIGHT> timeout:double", form: replicacmd.Pop,

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"duva/cache/internal/bloom"
-	"duva/cache/internal/json"
-	"duva/cache/internal/module"
+	"duva/cache/bloom"
+	"duva/cache/json"
+	"duva/cache/module"
 	"duva/persist/rdb"
 	"duva/resp"
 )

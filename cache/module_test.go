@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/persist/rdb"
 	"duva/resp"
 )

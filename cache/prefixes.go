@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"duva/cache/internal/prefix"
+	"duva/cache/prefix"
 )
 
 // This file samples keys, reads and removals by key prefix, under any eviction policy. MEMORY PREFIXES shows the

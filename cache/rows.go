@@ -3,7 +3,7 @@ package cache
 import (
 	"slices"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 )
 
 // Commands has a row for each command that works on data: first those for strings, then those for keys of any type,

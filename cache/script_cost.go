@@ -5,7 +5,7 @@ import (
 	"math/bits"
 
 	"duva/cache/hyperloglog"
-	"duva/cache/internal/module"
+	"duva/cache/module"
 	"duva/cache/stream"
 	"duva/cache/types"
 	"duva/persist/rdb"

@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/streamcmd"
+	"duva/cache/stream/streamcmd"
 	"duva/persist/rdb"
 )
 

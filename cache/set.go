@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/replicacmd"
+import "duva/cache/replicacmd"
 
 var sortedSetCommands = []Command{
 	{Name: "bzmpop", Syntax: "timeout:double numkeys key [key ...] <MIN|MAX> [COUNT count]", Traits: Pops,

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"duva/cache/internal/keyorder"
-	"duva/cache/internal/search"
+	"duva/cache/search"
 )
 
 // A shard prepares for a split by dividing its hash tables (dicts) among its future children. Until the split, the

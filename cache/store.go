@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"duva/cache/internal/hitcurve"
-	"duva/cache/internal/prefix"
+	"duva/cache/evict/hitcurve"
 	"duva/cache/internal/slab"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/prefix"
+	"duva/cache/stream/streamcmd"
 	"duva/persist/rdb"
 	"duva/resp"
 )

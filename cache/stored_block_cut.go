@@ -1,8 +1,8 @@
 package cache
 
 import (
-	"duva/cache/internal/dictsnapshot"
-	"duva/cache/internal/lhd"
+	"duva/cache/compress/dictsnapshot"
+	"duva/cache/evict/lhd"
 	"duva/cache/internal/prefetch"
 	"duva/persist/rdb"
 )

@@ -3,8 +3,8 @@ package cache
 import (
 	"encoding/binary"
 
-	"duva/cache/internal/dictsnapshot"
-	"duva/cache/internal/lhd"
+	"duva/cache/compress/dictsnapshot"
+	"duva/cache/evict/lhd"
 	"duva/persist/rdb"
 )
 

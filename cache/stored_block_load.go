@@ -7,8 +7,8 @@ import (
 	"math"
 	"math/bits"
 
-	"duva/cache/internal/dictsnapshot"
-	"duva/cache/internal/lhd"
+	"duva/cache/compress/dictsnapshot"
+	"duva/cache/evict/lhd"
 	"duva/cache/internal/prefetch"
 	"duva/persist/rdb"
 )

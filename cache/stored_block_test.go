@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/internal/dictcodec"
-	"duva/cache/internal/dictsnapshot"
-	"duva/cache/internal/lhd"
+	"duva/cache/compress/dictcodec"
+	"duva/cache/compress/dictsnapshot"
+	"duva/cache/evict/lhd"
 	"duva/persist/rdb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"io"
 	"slices"
 
-	"duva/cache/internal/dictsnapshot"
+	"duva/cache/compress/dictsnapshot"
 	"duva/persist/rdb"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/internal/dictsnapshot"
+	"duva/cache/compress/dictsnapshot"
 	"duva/persist/rdb"
 )
 

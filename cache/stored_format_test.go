@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/internal/dictcodec"
-	"duva/cache/internal/dictsnapshot"
+	"duva/cache/compress/dictcodec"
+	"duva/cache/compress/dictsnapshot"
 	"duva/persist/rdb"
 )
 

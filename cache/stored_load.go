@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"duva/cache/internal/dictcodec"
-	"duva/cache/internal/dictsnapshot"
+	"duva/cache/compress/dictcodec"
+	"duva/cache/compress/dictsnapshot"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )

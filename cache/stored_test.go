@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/hittest"
-	"duva/cache/internal/dictcodec"
-	"duva/cache/internal/dictcodec/training"
+	"duva/cache/compress/dictcodec"
+	"duva/cache/compress/training"
+	"duva/cache/evict/hittest"
 	"duva/persist/rdb"
 )
 

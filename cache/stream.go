@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"slices"
 
-	"duva/cache/internal/module"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/module"
 	"duva/cache/stream"
+	"duva/cache/stream/streamcmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"

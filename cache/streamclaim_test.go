@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/stream/streamcmd"
 	"duva/persist/rdb"
 	"duva/resp"
 )

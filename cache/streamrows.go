@@ -1,8 +1,8 @@
 package cache
 
 import (
-	"duva/cache/internal/replicacmd"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/replicacmd"
+	"duva/cache/stream/streamcmd"
 )
 
 var streamCommands = []Command{

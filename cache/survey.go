@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"duva/cache/internal/module"
-	"duva/cache/internal/streamcmd"
+	"duva/cache/module"
+	"duva/cache/stream/streamcmd"
 	"duva/resp"
 )
 

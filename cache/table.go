@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"duva/cache/internal/replicacmd"
+	"duva/cache/replicacmd"
 )
 
 // Table finds commands by name. It is built once from the rows of several packages and never changes, so any number

@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/bits"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 	"duva/persist/rdb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 	"duva/persist/rdb"
 )
 

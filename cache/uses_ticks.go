@@ -3,7 +3,7 @@ package cache
 import (
 	"sync/atomic"
 
-	"duva/cache/internal/lhd"
+	"duva/cache/evict/lhd"
 )
 
 // tickTimes maps each LHD tick to the latest Unix second at which a key with that tick may have been accessed. Ticks

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/liveness"
+	"duva/cluster/member/liveness"
+	"duva/cluster/member/view"
 	"duva/cluster/peer"
-	"duva/cluster/view"
 	"duva/config"
 	"duva/gossip"
 	"duva/raft"

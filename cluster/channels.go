@@ -6,11 +6,11 @@ import (
 	"sync"
 
 	"duva/actor"
-	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/crossnode/broadcast"
+	"duva/cluster/member/view"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/raft"
 )
 

@@ -5,10 +5,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/origincache/driver/lookups"
+	"duva/cluster/member/view"
 	"duva/cluster/origin"
+	"duva/cluster/origin/driver/lookups"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/raft"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/storage/datadir"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

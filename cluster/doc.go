@@ -16,7 +16,7 @@
 // # Owners
 //
 // The memberActor receives all events, asks the owner of their subject, and carries out its decision. The owners are
-// packages below internal/memberstate. Each keeps its own state, takes facts, and returns what to propose, send or report.
+// packages below cluster/member. Each keeps its own state, takes facts, and returns what to propose, send or report.
 // An arrow means "reads":
 //
 //	splits --> moves --+
@@ -74,7 +74,7 @@
 // to a cluster, and joins that cluster. If none does, one of them creates the cluster. If
 // this server has a dump, the cluster takes the dump over before it accepts other members. From then on the identity of
 // the new server is in its log, and the settings cluster and join have no further effect. Package
-// internal/clusterjoin makes these decisions, and keeps copies of nodes and foreign clusters out.
+// member/clusterjoin makes these decisions, and keeps copies of nodes and foreign clusters out.
 //
 // # Files
 //
@@ -100,7 +100,7 @@
 //	restore.go                   restores a large dump or a backup into a new cluster
 //	meet.go                      CLUSTER MEET and CLUSTER RESET
 //	leave.go                     hands the leadership over before the process ends
-//	membership.go                translates for package internal/clusterjoin, which decides
+//	membership.go                translates for package member/clusterjoin, which decides
 //	membership_clones.go         refuses a server on a copy of a data directory
 //	membership_quarantine.go     keeps a node that may be a copy away from the addresses in its log
 //	stored_members.go            reads the members from a log, for the checks before a startup

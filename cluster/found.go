@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"duva/cluster/internal/storage/datadir"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

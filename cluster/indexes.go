@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/member/shareddefs"
+	"duva/cluster/node/indexset"
 	"duva/cluster/topology"
 )
 

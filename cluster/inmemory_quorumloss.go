@@ -1,11 +1,11 @@
 package cluster
 
 import (
+	"duva/cluster/crossnode/settings"
 	"duva/cluster/findings"
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/crossnode/settings"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/neighbours"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/neighbours"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/member/moves"
 	"duva/cluster/peer"
 	"duva/raft"
 )

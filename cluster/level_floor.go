@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/internal/level/downgrade"
+	"duva/cluster/level/downgrade"
 	"duva/cluster/node"
 	"duva/cluster/replica"
 	"duva/cluster/topology"

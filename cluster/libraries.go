@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"duva/cache/script"
-	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/internal/sliceutil"
+	"duva/cluster/member/shareddefs"
 	"duva/cluster/topology"
 )
 

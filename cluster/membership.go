@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/sliceutil"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
 	"duva/cluster/peer"
 	"duva/config"
 )

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

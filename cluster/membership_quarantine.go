@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/health"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/health"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

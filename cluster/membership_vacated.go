@@ -4,10 +4,10 @@ import (
 	"errors"
 	"io/fs"
 
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
 	"duva/cluster/peer"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

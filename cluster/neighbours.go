@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/clock"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/neighbours"
+	"duva/cluster/member/clock"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/neighbours"
 	"duva/cluster/peer"
 	"duva/raft"
 )

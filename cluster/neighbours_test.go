@@ -7,8 +7,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/neighbours"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/neighbours"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"

@@ -3,8 +3,8 @@ package cluster
 import (
 	"slices"
 
-	"duva/cluster/internal/level"
-	"duva/cluster/internal/storage/recovery"
+	"duva/cluster/level"
+	"duva/cluster/recovery"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"

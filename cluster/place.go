@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"time"
 
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/moves"
+	"duva/cluster/member/placement"
 	"duva/cluster/peer"
-	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/raft"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/moves"
 	"duva/cluster/internal/sliceutil"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/moves"
 	"duva/cluster/peer"
 	"duva/raft"
 )

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/moves"
-	"duva/cluster/placement"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/moves"
+	"duva/cluster/member/placement"
 	"duva/raft"
 )
 

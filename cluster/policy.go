@@ -3,10 +3,10 @@ package cluster
 import (
 	"slices"
 
+	"duva/cluster/crossnode/settings"
 	"duva/cluster/findings"
-	"duva/cluster/internal/crossnode/settings"
-	"duva/cluster/internal/level"
-	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/level"
+	"duva/cluster/member/shareddefs"
 	"duva/cluster/topology"
 	"duva/config"
 )

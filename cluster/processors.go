@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"duva/cluster/internal/memberstate/processors"
+	"duva/cluster/member/processors"
 )
 
 // Processors are the processors on which Go may run this process at the same time. With several of them, each goroutine

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"time"
 
+	"duva/cluster/member/view"
 	"duva/cluster/peer"
-	"duva/cluster/view"
 	"duva/raft"
 )
 

@@ -3,9 +3,9 @@ package cluster
 import (
 	"cmp"
 
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/memberstate/moves"
-	"duva/cluster/internal/memberstate/splits"
+	"duva/cluster/member/groups"
+	"duva/cluster/member/moves"
+	"duva/cluster/member/splits"
 	"duva/cluster/peer"
 	"duva/raft"
 )

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/member/groups"
 	"duva/cluster/topology"
 	"duva/persist"
 	"duva/persist/vfs"

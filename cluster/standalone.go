@@ -7,11 +7,11 @@ import (
 	"io/fs"
 
 	"duva/actor"
-	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/groups"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -5,14 +5,14 @@ import (
 	"strconv"
 
 	"duva/cluster/acl"
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/sliceutil"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/clusterjoin"
+	"duva/cluster/member/groups"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

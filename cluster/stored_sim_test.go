@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"io/fs"
 
-	"duva/cluster/internal/memberstate/shareddefs"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/shareddefs"
 	"duva/cluster/topology"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	"duva/actor"
 	"duva/cluster/acl"
-	"duva/cluster/internal/level"
-	"duva/cluster/internal/memberstate/shareddefs"
-	"duva/cluster/internal/memberstate/useredits"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/level"
+	"duva/cluster/member/shareddefs"
+	"duva/cluster/member/useredits"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/acl"
-	"duva/cluster/internal/memberstate/shareddefs"
-	"duva/cluster/internal/memberstate/useredits"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/shareddefs"
+	"duva/cluster/member/useredits"
 	"duva/cluster/node"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

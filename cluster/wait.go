@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/sliceutil"
+	"duva/cluster/member/groups"
 	"duva/cluster/replica"
 	"duva/raft"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

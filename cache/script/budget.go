@@ -2,7 +2,7 @@ package script
 
 import (
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // limits is the largest budget that a script can have. It is the same on all nodes, so a runaway script stops at the

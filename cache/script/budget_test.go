@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

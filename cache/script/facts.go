@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // facts is the result of static analysis: what any run of a script might do. It is derived from lua.Outline, so it may

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // input holds a call's KEYS and ARGV, which are needed to resolve a lua.Operand to strings.

@@ -3,7 +3,7 @@ package script
 import (
 	"crypto/sha256"
 
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // instanceLevel is the first feature level at which a library's top-level code is not charged to a function's budget.

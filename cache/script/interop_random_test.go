@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp/redistest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // Library is a library of functions. Clients send it with FUNCTION LOAD.

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // A compiled script uses 10 to 20 times as much memory as its source. The store therefore keeps only recently used

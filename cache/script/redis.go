@@ -3,7 +3,7 @@ package script
 import (
 	"strings"
 
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 // Errors of Redis's script_lua.c and script.c.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

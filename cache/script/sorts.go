@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 )
 
 var sortCommands = []string{"sort", "sort_ro"}

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

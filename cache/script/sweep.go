@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cache/lua"
+	"duva/cache/script/lua"
 	"duva/resp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 )
 
 func TestScenarioCompressedValuesKeepFittingAfterANewDiskARestartAndASplit(t *testing.T) {

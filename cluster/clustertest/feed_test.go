@@ -14,8 +14,8 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/importer"
-	psync "duva/cluster/internal/feed"
 	"duva/cluster/node"
+	psync "duva/cluster/node/feed"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
 	"duva/resp"

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/cluster/node/nodetest"
 	"duva/persist"
 )

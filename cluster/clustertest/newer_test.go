@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster"
-	"duva/cluster/internal/level/downgrade"
+	"duva/cluster/level/downgrade"
 )
 
 func TestScenarioARollbackEndsWhenTheLevelRises(t *testing.T) { // cluster:U1

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/storage/datadir"
+	"duva/persist/datadir"
 )
 
 var threeReplicated = Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true}

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/level"
-	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/level"
+	"duva/cluster/member/groups"
 	"duva/cluster/node/nodetest"
 	"duva/raft"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"duva/cluster"
+	"duva/cluster/member/placement"
 	"duva/cluster/node/nodetest"
-	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/raft"

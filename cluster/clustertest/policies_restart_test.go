@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/storage/datadir"
+	"duva/persist/datadir"
 )
 
 // A node applies the stored policy at startup, before its member actor exists. The simulator runs a startup as one

@@ -11,8 +11,8 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster"
-	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
+	"duva/persist/datadir"
 )
 
 // joinOf returns the flags of a join setting that lists the present addresses of some servers.

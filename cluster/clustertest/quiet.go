@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"duva/cluster/internal/level"
-	"duva/cluster/internal/tests/releasetest"
+	"duva/cluster/level"
 	"duva/cluster/node/nodetest"
+	"duva/cluster/tests/releasetest"
 )
 
 // This file supports tests outside package cluster that drive their own clients and faults.

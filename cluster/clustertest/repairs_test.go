@@ -12,7 +12,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/findings"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/topology"
 	"duva/persist/vfs"

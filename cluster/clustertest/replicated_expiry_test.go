@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
 )
 
 // A write without a reply would also keep the process from stopping.

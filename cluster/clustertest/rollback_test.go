@@ -18,10 +18,10 @@ import (
 	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster"
-	"duva/cluster/internal/clusterjoin"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/member/clusterjoin"
 	"duva/cluster/node/nodetest"
 	"duva/config"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

@@ -14,10 +14,10 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/session"
+	"duva/cluster/session/trait"
 )
 
 // Each command has the same reply and effect after a split as before it, or fails with an error that the manual lists.

@@ -15,12 +15,12 @@ import (
 
 	"duva/actor/sim"
 	"duva/cluster"
-	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/cluster/origin"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/raft"
 )

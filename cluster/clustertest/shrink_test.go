@@ -12,7 +12,7 @@ import (
 	"duva/actor"
 	"duva/actor/sim"
 	"duva/actor/sim/simtest"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node/nodetest"
 	"duva/persist/vfs"
 )

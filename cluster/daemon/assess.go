@@ -5,7 +5,7 @@ import (
 	"io"
 	"runtime/debug"
 
-	"duva/cluster/internal/assess"
+	"duva/cluster/cli/assess"
 	"duva/config"
 )
 

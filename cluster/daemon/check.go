@@ -13,12 +13,12 @@ import (
 
 	"duva/cluster"
 	"duva/cluster/acl"
-	"duva/cluster/internal/storage/datadir"
-	"duva/cluster/machine"
+	"duva/cluster/daemon/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -23,8 +23,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/tests/certtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/certtest"
+	"duva/cluster/tests/porttest"
 )
 
 // oddAuthority returns a CA certificate in DER, with the serial number 0x7eadbeef and the changes that edit makes.

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 )
 
 // contents returns the files below a directory.

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 	"duva/config"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"duva/cluster/internal/setup"
+	"duva/cluster/cli/setup"
 	"duva/config"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 )
 
 // startFolder starts the program with exactly these arguments. stop ends it through --do.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"duva/cluster/machine"
+	"duva/cluster/daemon/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/config"

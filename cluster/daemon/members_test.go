@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 	"duva/resp/proctest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 )
 
 // A directory that has a log needs no setting: the server continues with it.

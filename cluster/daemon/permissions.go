@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 )
 
 // modesIn returns the modes of all files and directories below top.

@@ -15,7 +15,7 @@ import (
 	"duva/actor"
 	"duva/actor/logs"
 	"duva/cluster"
-	"duva/cluster/machine"
+	"duva/cluster/daemon/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/cluster/origin"

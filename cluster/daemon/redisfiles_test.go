@@ -17,7 +17,7 @@ import (
 
 	"duva/actor/sim/simtest"
 
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 )
 
 // contents returns all files of the directory by name.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"duva/cluster/machine"
+	"duva/cluster/daemon/machine"
 	"duva/cluster/netio"
 	"duva/config"
 	"duva/persist"

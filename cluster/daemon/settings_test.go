@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/machine"
+	"duva/cluster/daemon/machine"
 	"duva/config"
 )
 

@@ -22,9 +22,9 @@ import (
 	"testing"
 	"time"
 
-	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/netio"
 	"duva/cluster/node"
+	"duva/cluster/tests/testnode"
 	"duva/config"
 	"duva/persist/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/origincache/originkeys"
+	"duva/cluster/node/indexset"
+	"duva/cluster/origin/originkeys"
 	"duva/persist/rdb"
 	"duva/resp"
 )

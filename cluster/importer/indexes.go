@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/indexset"
 	"duva/resp"
 )
 

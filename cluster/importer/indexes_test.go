@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/indexset"
 	"duva/persist/rdb"
 	"duva/resp"
 )

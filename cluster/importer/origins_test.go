@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/origincache/originkeys"
+	"duva/cluster/origin/originkeys"
 	"duva/config"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/origincache/originkeys"
+	"duva/cluster/origin/originkeys"
 )
 
 // Target is the server into which the keys come.

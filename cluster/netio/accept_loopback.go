@@ -4,7 +4,7 @@ import (
 	"net"
 	"slices"
 
-	"duva/cluster/netio/internal/accept"
+	"duva/cluster/netio/accept"
 )
 
 // loopbacks maps each wildcard listener that has had to pause (see acceptPace) to a second listener on the loopback

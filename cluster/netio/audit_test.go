@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
-	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/session/auditlog"
 )
 
 var auditLine = regexp.MustCompile(`msg=audit action=\S+ outcome=(\S+ user=\S+) address=127\.0\.0\.1:\d+(.*)`)

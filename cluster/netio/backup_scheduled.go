@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"time"
 
+	"duva/cluster/backup"
+	"duva/cluster/backup/restore"
+	"duva/cluster/backup/schedule"
+	"duva/cluster/backup/store"
 	"duva/cluster/findings"
-	"duva/cluster/internal/storage/backup"
-	"duva/cluster/internal/storage/backup/restore"
-	"duva/cluster/internal/storage/backup/schedule"
-	"duva/cluster/internal/storage/backup/store"
 	"duva/config"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/storage/datadir"
 	"duva/config"
+	"duva/persist/datadir"
 )
 
 func TestAFindingNamesTheCauseUntilABackupSucceeds(t *testing.T) {

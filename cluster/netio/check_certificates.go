@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/origincache/driver/mysql"
-	"duva/cluster/internal/origincache/driver/postgres"
-	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/outbound"
+	"duva/cluster/origin/mysql"
+	"duva/cluster/origin/postgres"
 	"duva/config"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/netio/internal/admincli"
+	"duva/cluster/cli/admincli"
 	"duva/config"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"syscall"
 
-	"duva/cluster/internal/outbound"
-	"duva/cluster/netio/internal/admincli"
+	"duva/cluster/cli/admincli"
+	"duva/cluster/netio/outbound"
 	"duva/config"
 )
 

@@ -3,8 +3,8 @@ package netio
 import (
 	"io"
 
-	"duva/cluster/internal/level"
-	"duva/cluster/netio/internal/admincli"
+	"duva/cluster/cli/admincli"
+	"duva/cluster/level"
 	"duva/config"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/outbound"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/console"
-	"duva/cluster/internal/importio"
-	"duva/cluster/internal/level"
+	"duva/cluster/console"
+	"duva/cluster/importer/importio"
+	"duva/cluster/level"
 	"duva/cluster/node"
 	"duva/config"
 )

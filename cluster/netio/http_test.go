@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/tests/certtest"
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/certtest"
+	"duva/cluster/tests/porttest"
 	"duva/config"
 )
 

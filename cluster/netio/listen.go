@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/outbound"
 	"duva/config"
 )
 

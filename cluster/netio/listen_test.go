@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 	"duva/config"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/feed"
+	"duva/cluster/node/feed"
 	"duva/persist/rdb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"io"
 	"syscall"
 
-	"duva/cluster/netio/internal/burst"
+	"duva/cluster/netio/burst"
 	"duva/cluster/netio/turn"
 	"duva/cluster/node"
 )

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"duva/cluster/netio/internal/secrets"
+	"duva/cluster/netio/secrets"
 	"duva/config"
 )
 

@@ -23,9 +23,9 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/acl"
-	"duva/cluster/internal/tests/certtest"
-	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/node"
+	"duva/cluster/tests/certtest"
+	"duva/cluster/tests/testnode"
 	"duva/config"
 	"duva/persist/vfs"
 	"duva/resp"

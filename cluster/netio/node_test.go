@@ -20,10 +20,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/internal/importio"
-	"duva/cluster/internal/outbound"
-	"duva/cluster/internal/tests/testnode"
+	"duva/cluster/importer/importio"
+	"duva/cluster/netio/outbound"
 	"duva/cluster/node"
+	"duva/cluster/tests/testnode"
 	"duva/config"
 	"duva/resp"
 	"duva/resp/proctest"

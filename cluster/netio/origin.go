@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"duva/cluster/internal/origincache/driver"
-	"duva/cluster/internal/origincache/driver/mysql"
-	"duva/cluster/internal/origincache/driver/postgres"
-	"duva/cluster/internal/origincache/driver/redis"
-	"duva/cluster/internal/origincache/driver/web"
 	"duva/cluster/origin"
+	"duva/cluster/origin/driver"
+	"duva/cluster/origin/mysql"
+	"duva/cluster/origin/postgres"
+	"duva/cluster/origin/redis"
+	"duva/cluster/origin/web"
 	"duva/config"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/feed"
-	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/outbound"
 	"duva/cluster/node"
+	"duva/cluster/node/feed"
 	"duva/resp"
 )
 

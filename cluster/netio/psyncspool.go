@@ -7,8 +7,8 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 
-	"duva/cluster/internal/importio"
-	"duva/cluster/internal/outbound"
+	"duva/cluster/importer/importio"
+	"duva/cluster/netio/outbound"
 )
 
 // feedSpool buffers the feed (the replication stream) on disk until a replica has loaded its dump and caught up.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/tests/testnode"
+	"duva/cluster/tests/testnode"
 )
 
 // socketSpy remembers the last socket that a listener has accepted.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/outbound"
 	"duva/cluster/node"
 )
 

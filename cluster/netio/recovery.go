@@ -2,7 +2,7 @@ package netio
 
 import (
 	"duva/cluster/acl"
-	"duva/cluster/internal/storage/backup/restore"
+	"duva/cluster/backup/restore"
 	"duva/config"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/storage/datadir"
+	"duva/persist/datadir"
 )
 
 func TestAServerDoesNotStartWithoutTheUsersOfItsBackup(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 )
 
 // repeats runs a command 500 times. Its Lua arguments can use the counter i, and a text of 10 kB.

@@ -1,8 +1,8 @@
 package netio
 
 import (
-	"duva/cluster/internal/outbound"
-	"duva/cluster/netio/internal/secrets"
+	"duva/cluster/netio/outbound"
+	"duva/cluster/netio/secrets"
 	"duva/config"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/netio/internal/secrets"
+	"duva/cluster/netio/secrets"
 	"duva/cluster/node"
 	"duva/config"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"duva/actor/logs"
-	"duva/cluster/internal/sentinel"
+	"duva/cluster/member/view"
+	"duva/cluster/netio/sentinel"
 	"duva/cluster/node"
-	"duva/cluster/view"
 	"duva/config"
 	"duva/resp"
 )

@@ -8,8 +8,8 @@ import (
 	"io"
 	"time"
 
-	"duva/cluster/internal/importio"
-	"duva/cluster/internal/outbound"
+	"duva/cluster/importer/importio"
+	"duva/cluster/netio/outbound"
 	"duva/cluster/node"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/tests/certtest"
+	"duva/cluster/tests/certtest"
 )
 
 // sealedPair returns both ends of a TLS connection. The server's end is in the state in which a loop serves it, and awaits returns when it has input.

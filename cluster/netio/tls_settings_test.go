@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/tests/certtest"
+	"duva/cluster/tests/certtest"
 	"duva/persist/rdb"
 )
 

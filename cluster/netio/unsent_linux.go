@@ -3,7 +3,7 @@ package netio
 import (
 	"syscall"
 
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 )
 
 // Linux lets a stalled subscriber's socket fill with megabytes of messages, and charges that memory to the container.

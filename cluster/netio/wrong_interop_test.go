@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/netio/porttest"
+	"duva/cluster/tests/porttest"
 	"duva/resp/redistest"
 )
 

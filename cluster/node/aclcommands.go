@@ -6,9 +6,9 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/sliceutil"
+	"duva/cluster/node/handler"
+	"duva/cluster/session/trait"
 	"duva/resp"
 )
 

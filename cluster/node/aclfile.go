@@ -10,9 +10,9 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/command/rename"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/session/rename"
 	"duva/config"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/resp"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/commit/entry"
-	"duva/cluster/node/internal/pubsubqueue"
+	"duva/cluster/commit/entry"
+	"duva/cluster/node/pubsubqueue"
 )
 
 // Audit adds up all memory again and compares the results with the sums that the node maintains. It returns an error

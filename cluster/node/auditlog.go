@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"sync"
 
-	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/session/auditlog"
 )
 
 // auditLimit rate-limits the audit log, so that a client cannot fill the disk by repeating a command. Audit records are

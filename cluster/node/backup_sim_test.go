@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node/nodetest"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

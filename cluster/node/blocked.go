@@ -6,8 +6,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/waiting"
+	"duva/cluster/node/handler"
+	"duva/cluster/node/waiting"
 	"duva/resp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/crossnode/clienthints"
+	"duva/cluster/crossnode/clienthints"
 )
 
 // Redis serves the client that has been blocked longest. In a replicated cluster, each node pops for its own blocked

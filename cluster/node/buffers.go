@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/commit"
 	"duva/cluster/findings"
-	"duva/cluster/internal/commit"
 )
 
 // clientBytes is the memory of a connection without its buffers: the stack of its goroutine, the socket's descriptor

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 	"duva/resp"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"duva/cache"
-	"duva/cluster/internal/crossnode/broadcast"
-	"duva/cluster/node/internal/pubsubqueue"
+	"duva/cluster/crossnode/broadcast"
+	"duva/cluster/node/pubsubqueue"
 	"duva/resp"
 )
 

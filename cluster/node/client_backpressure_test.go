@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/node/internal/requestgate"
+	"duva/cluster/node/requestgate"
 	"duva/resp"
 )
 

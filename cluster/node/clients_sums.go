@@ -3,7 +3,7 @@ package node
 import (
 	"sync"
 
-	"duva/cluster/internal/command/handler"
+	"duva/cluster/node/handler"
 )
 
 // Some applications send INFO on every page load while thousands of idle connections are open. The node actor therefore

@@ -6,9 +6,9 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/commit"
+	"duva/cluster/commit/entry"
 	"duva/cluster/findings"
-	"duva/cluster/internal/commit"
-	"duva/cluster/internal/commit/entry"
 	"duva/config"
 	"duva/resp"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/session/trait"
 )
 
 // errAlone is the reply of a node without a cluster, from redis src/cluster.c.

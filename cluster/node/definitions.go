@@ -6,8 +6,8 @@ import (
 	"io/fs"
 
 	"duva/cache/script"
-	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node/indexset"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/crossnode/repair"
+	"duva/cluster/replica/repair"
 )
 
 // digest is an in-progress hash of a shard. Raft guarantees identical logs, but a bug or faulty RAM can still make a

@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/crossnode/broadcast"
 	"duva/config"
 )
 

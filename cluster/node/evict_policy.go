@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"duva/cluster/internal/crossnode/quota"
+	"duva/cluster/crossnode/quota"
 	"duva/config"
 )
 

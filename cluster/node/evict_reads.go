@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/crossnode/clienthints"
+	"duva/cluster/crossnode/clienthints"
 	"duva/config"
 )
 

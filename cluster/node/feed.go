@@ -13,8 +13,8 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/feed"
+	"duva/cluster/node/feed"
+	"duva/cluster/node/handler"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"duva/cache/script"
-	"duva/cluster/internal/feed"
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/feed"
+	"duva/cluster/node/indexset"
 	"duva/resp"
 )
 

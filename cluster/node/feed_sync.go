@@ -6,9 +6,9 @@ import (
 	"net"
 
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/feed"
+	"duva/cluster/node/feed"
 	"duva/cluster/session"
+	"duva/cluster/session/trait"
 	"duva/persist/rdb"
 )
 

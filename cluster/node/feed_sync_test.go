@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/feed"
+	"duva/cluster/node/feed"
 	"duva/persist/rdb"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/crossnode/settings"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/crossnode/settings"
 	"duva/cluster/session"
 	"duva/config"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 	"duva/resp"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/command/pieces"
 	"duva/cluster/session"
+	"duva/cluster/session/pieces"
 	"duva/resp"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/command/pieces"
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
+	"duva/cluster/session/pieces"
 )
 
 // manualLine lets a test pass on the pieces of an answer.

@@ -7,8 +7,8 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/node/handler"
+	"duva/cluster/session/trait"
 )
 
 // healthFindings: HEALTH FINDINGS

@@ -11,8 +11,8 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
+	"duva/cluster/session/trait"
 	"duva/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/node/internal/pubsubqueue"
+	"duva/cluster/node/pubsubqueue"
 	"duva/resp"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/origincache"
+	"duva/cluster/origin/origincache"
 )
 
 // Monitoring must keep working while a shard actor is busy, for example with a script that runs for several seconds.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/crossnode/settings"
+	"duva/cluster/session/trait"
 )
 
 // Changes returns the name and the first key of a command that may change keys, other clients or the server. For others it returns

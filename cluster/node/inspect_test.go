@@ -9,7 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/session/trait"
 	"duva/config"
 )
 

@@ -3,8 +3,8 @@ package node
 import (
 	"io"
 
-	"duva/cluster/internal/storage/snapstream"
 	"duva/persist/rdb"
+	"duva/persist/snapstream"
 )
 
 // A diskless node loads a snapshot while it is still arriving. A load that is waiting for the network yields to the

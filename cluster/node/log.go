@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/origincache"
+	"duva/cluster/origin/origincache"
 )
 
 // A node has either no log, one log for all shards, or one log per shard. This file hides the difference, so that

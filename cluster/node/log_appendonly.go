@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/commit"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/commit"
+	"duva/cluster/node/waiting"
 	"duva/cluster/session"
-	"duva/cluster/waiting"
 	"duva/config"
+	"duva/persist/datadir"
 )
 
 // CONFIG SET appendonly yes starts a write-ahead log on a running standalone node without origins. The journal actor

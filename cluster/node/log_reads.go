@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
 	"duva/config"
 )
 

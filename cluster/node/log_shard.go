@@ -6,7 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
 )
 
 // shardLog connects a shard's write path to its Raft replica. A commit.Pipeline batches writes into entries, but knows

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"duva/cluster/internal/commit"
-	"duva/cluster/internal/commit/entry"
+	"duva/cluster/commit"
+	"duva/cluster/commit/entry"
 )
 
 // With --replicated, there is one shard, and every node accepts writes. Unless there are origins, a follower does not

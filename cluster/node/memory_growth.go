@@ -2,7 +2,7 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 )
 
 // A short command or script can add far more data than its own length. If a logged one exhausted memory, it would kill

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"

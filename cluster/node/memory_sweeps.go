@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 )
 
 // A sweep is a script that scans a sharded cluster. Its size only becomes known while it lists its keys, and its result

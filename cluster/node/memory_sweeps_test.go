@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 )
 
 func TestSweepsGetTheirTurnsInOrder(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cluster/internal/bufpool"
-	"duva/cluster/internal/ledger"
+	"duva/cluster/node/ledger"
 	"duva/config"
 )
 

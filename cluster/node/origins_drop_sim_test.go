@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"

@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
-	"duva/cluster/internal/origincache/idempotency"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
+	"duva/cluster/origin/idempotency"
 	"duva/config"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/origincache/freshness"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
+	"duva/cluster/origin/freshness"
 )
 
 // reconnect invalidates all keys by a new connection for the notices.

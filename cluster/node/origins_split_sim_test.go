@@ -15,7 +15,7 @@ import (
 
 	"duva/actor"
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/crossnode/quota"
+	"duva/cluster/crossnode/quota"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/session"

@@ -8,8 +8,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
+	"duva/cluster/node/handler"
 	"duva/cluster/session"
 	"duva/resp"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/crossnode/broadcast"
 )
 
 func TestAJoiningNodeTakesNoSenderForDead(t *testing.T) {

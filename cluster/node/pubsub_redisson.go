@@ -1,6 +1,6 @@
 package node
 
-import "duva/cluster/internal/level"
+import "duva/cluster/level"
 
 // When Redisson connects, it sends PUBSUB SHARDNUMSUB 0. If that succeeds, its locally cached maps use shard channels.
 // Redisson 4.8 does not renew those subscriptions when their slots move, which they do whenever a node restarts, and

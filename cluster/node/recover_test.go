@@ -10,7 +10,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/commit"
+	"duva/cluster/commit"
 	"duva/cluster/session"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/hittest"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node/nodetest"
+	"duva/persist/datadir"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
 )

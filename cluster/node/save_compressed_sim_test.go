@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
-	"duva/cache/hittest"
+	"duva/cache/evict/hittest"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
 	"duva/persist/vfs"

@@ -12,7 +12,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/cluster/node"
 	"duva/cluster/session"
 	"duva/config"

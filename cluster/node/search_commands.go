@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
+	"duva/cluster/node/handler"
+	"duva/cluster/node/indexset"
+	"duva/cluster/session/trait"
 	"duva/config"
 	"duva/resp"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/indexset"
 	"duva/resp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/indexset"
 	"duva/cluster/session"
 	"duva/resp"
 )

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node/indexset"
+	"duva/persist/datadir"
 	"duva/persist/vfs"
 )
 

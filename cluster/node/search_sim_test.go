@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/indexset"
+	"duva/cluster/node/indexset"
 	"duva/cluster/node/nodetest"
 )
 

@@ -10,9 +10,9 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/findings"
-	"duva/cluster/internal/command/auditlog"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/node/handler"
+	"duva/cluster/session/auditlog"
+	"duva/cluster/session/trait"
 	"duva/config"
 )
 

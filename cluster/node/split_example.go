@@ -1,7 +1,7 @@
 package node
 
 import (
-	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/session/splitcheck"
 	"duva/resp"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/node/internal/stopwatch"
+	"duva/cluster/node/stopwatch"
 	"duva/cluster/session"
+	"duva/cluster/session/trait"
 	"duva/config"
 )
 

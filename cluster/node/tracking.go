@@ -10,9 +10,9 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/handler"
+	"duva/cluster/node/handler"
+	"duva/cluster/node/tracking"
 	"duva/cluster/session"
-	"duva/cluster/tracking"
 	"duva/config"
 	"duva/resp"
 )

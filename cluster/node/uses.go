@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/crossnode/clienthints"
+	"duva/cluster/crossnode/clienthints"
 	"duva/config"
 	"duva/persist/rdb"
 )

@@ -6,9 +6,9 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/handler"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/node/handler"
 	"duva/cluster/session"
+	"duva/cluster/session/trait"
 	"duva/config"
 	"duva/resp"
 )

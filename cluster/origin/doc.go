@@ -2,7 +2,7 @@
 // cache. .docs/origins.md describes the settings.
 //
 // There are only a few types. [Origin] is the port to a database or service; its implementations are under
-// cluster/internal/origincache/driver, one for each URL scheme. A [Table] records which keys of one owner are being
+// cluster/origin/driver, one for each URL scheme. A [Table] records which keys of one owner are being
 // loaded, and a [Breaker] decides how many loads an origin gets while it recovers from a failure. An owner uses its
 // table like this:
 //

@@ -3,7 +3,7 @@ package origin
 import (
 	"encoding/binary"
 
-	"duva/cluster/internal/binreader"
+	"duva/persist/binreader"
 )
 
 // A Backlog is a sequence of records in a snapshot. The first one has its own numbers:

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"duva/cluster/internal/crossnode/repair"
+	"duva/cluster/replica/repair"
 	"duva/raft"
 )
 

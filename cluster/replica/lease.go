@@ -3,7 +3,7 @@ package replica
 import (
 	"sync/atomic"
 
-	"duva/cluster/internal/commit/pendingkeys"
+	"duva/cluster/commit/pendingkeys"
 	"duva/raft"
 )
 

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"duva/cluster/internal/storage/snapstream"
+	"duva/persist/snapstream"
 	"duva/raft"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim"
-	"duva/cluster/internal/storage/snapstream"
 	"duva/persist"
+	"duva/persist/snapstream"
 	"duva/raft"
 )
 

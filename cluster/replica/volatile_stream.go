@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/storage/snapstream"
+	"duva/persist/snapstream"
 	"duva/raft"
 )
 

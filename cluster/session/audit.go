@@ -7,7 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/session/auditlog"
 )
 
 // audit is a session's state while it has commands to record in the audit log. Its size is limited by the size of a

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/session/trait"
 	"duva/resp"
 )
 

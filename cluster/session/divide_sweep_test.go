@@ -7,7 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 )
 
 func TestSweepsAndTaggedPatternsFollowSpreadKeys(t *testing.T) {

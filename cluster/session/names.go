@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/command/rename"
+	"duva/cluster/session/rename"
 )
 
 // Reasons why some Redis and Valkey commands are not supported.

@@ -5,7 +5,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/session/trait"
 )
 
 // Other clients must see a pipeline's commands take effect in order. A session runs them in rounds, and a Spread round

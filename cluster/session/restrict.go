@@ -3,7 +3,7 @@ package session
 import (
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/command/trait"
+	"duva/cluster/session/trait"
 )
 
 // restricted reports whether some commands are forbidden now. It is the only check that most sessions need

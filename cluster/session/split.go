@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/session/splitcheck"
 )
 
 // A round (a group of commands that run together) is built using the layout in its routes. A shard that has since split

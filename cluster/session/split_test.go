@@ -10,8 +10,8 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/command/splitcheck"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
+	"duva/cluster/session/splitcheck"
 	"duva/resp"
 )
 

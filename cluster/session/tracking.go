@@ -2,7 +2,7 @@ package session
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/session/splitcheck"
 	"duva/resp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/raft"
 )
 

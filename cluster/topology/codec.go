@@ -7,8 +7,8 @@ import (
 	"hash/fnv"
 
 	"duva/cache"
-	"duva/cluster/internal/binreader"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
+	"duva/persist/binreader"
 	"duva/raft"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 )
 
 func TestTheRecordOfConfiguredUsersChangesWithTheUsers(t *testing.T) {

@@ -3,7 +3,7 @@ package topology
 import (
 	"fmt"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/raft"
 )
 

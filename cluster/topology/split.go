@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"duva/cache"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/raft"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 )
 
 // Each member announces its spread-keys list as part of its Traits. The cluster's list is permanent once it is

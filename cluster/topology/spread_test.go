@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 )
 
 func TestTheFirstSplitFixesTheListOfAllMembers(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/raft"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/level"
+	"duva/cluster/level"
 	"duva/raft"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"strconv"
 
-	"duva/cache/internal/module"
+	"duva/cache/module"
 )
 
 // INCRBYFLOAT computes like redis-server does with the x86 long double, which has a 64-bit mantissa, exponents up to

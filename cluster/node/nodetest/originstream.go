@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"duva/cluster/internal/origincache/freshness"
 	"duva/cluster/origin"
+	"duva/cluster/origin/freshness"
 )
 
 // Notices simulates the connection on which a database streams its commits to one node. As in logical replication, a

@@ -1,6 +1,0 @@
-// Package interop tests a server from the outside, together with real programs: Redis, Valkey, PostgreSQL and client
-// libraries. It contains only tests, most of which need a build tag.
-//
-//	go test ./cluster/internal/tests/interop -tags interop
-//	go test ./cluster/internal/tests/interop -tags clients -run RealClients
-package interop

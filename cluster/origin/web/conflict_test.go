@@ -1,0 +1,35 @@
+package web
+
+import (
+	"errors"
+	"net/http"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/origin"
+	"duva/cluster/origin/idempotency"
+)
+
+func TestAStoreReportsWhetherAnEarlierAttemptMayStillRun(t *testing.T) {
+	const hangUp = 0
+	for _, deletes := range []bool{false, true} {
+		statuses := []int{hangUp, 504, 502, 503, 409, hangUp, 409}
+		var next atomic.Int32
+		o, key := serveOrigin(t, nil, func(w http.ResponseWriter, _ *http.Request) {
+			status := statuses[next.Add(1)-1]
+			if status == hangUp {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(status)
+		})
+		store := func() error { return o.store(&origin.Write{Key: key, Delete: deletes}, "1") }
+		for i, want := range []bool{true, true, false, false} {
+			assert.Equal(t, want, errors.As(store(), &idempotency.Unanswered{}), "status %d", statuses[i])
+		}
+		refusal := origin.Refused{Reason: "409 Conflict"}
+		assert.Equal(t, idempotency.Conflict{Refused: refusal}, store())
+		assert.Equal(t, idempotency.Conflict{Refused: refusal, Resent: true}, store(), "net/http retries on its own")
+	}
+}
