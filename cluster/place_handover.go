@@ -72,7 +72,7 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 }
 
 // Before a transfer or a split, the leader proves to the replicas that the keys it tracks through an origin's change
-// feed are up to date, so that the next leader can keep them (see freshness.Handover). The proof takes two requests,
+// feed are up to date, so that the next leader can keep them (see origin.Handover). The proof takes two requests,
 // both of which earlier releases reject.
 const (
 	askRecord questionKind = "record" // start recording the change notices for Group under Token

@@ -25,7 +25,7 @@ type rows struct {
 	read     int
 	servers  []*rowOrigin // of the present lives
 
-	irregular func(key []byte) bool // see freshness.IrregularKeys
+	irregular func(key []byte) bool // see origin.IrregularKeys
 }
 
 func newRows(w *World) *rows {
@@ -79,7 +79,7 @@ type rowOrigin struct {
 	s *server
 }
 
-// Irregular implements freshness.IrregularKeys.
+// Irregular implements origin.IrregularKeys.
 func (o *rowOrigin) Irregular() func(key []byte) bool { return o.irregular }
 
 func (r *rows) port(s *server) *rowOrigin {

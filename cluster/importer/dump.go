@@ -9,7 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/node/indexset"
-	"duva/cluster/origin/originkeys"
+	"duva/cluster/origin"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -87,7 +87,7 @@ type Dump struct {
 	in       *rdb.Reader
 	replace  bool
 	spares   bool // see SpareExisting
-	origins  *originkeys.Lines
+	origins  *origin.Lines
 	staging  *Staging   // may be nil
 	copied   *rdb.Event // the key and the deadline of a DUMP payload, which has none; nil: in is a file
 	item     rdb.Event  // the container under way

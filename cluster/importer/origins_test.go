@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/origin/originkeys"
+	"duva/cluster/origin"
 	"duva/config"
 )
 
 func TestNoWriteOfTheSourceReachesAnOrigin(t *testing.T) {
-	origins := originkeys.New([]config.Origin{
+	origins := origin.NewLines([]config.Origin{
 		{Pattern: "t:read*"}, {Pattern: "t:*", Through: true}, {Pattern: "b:*", Behind: true}, {Pattern: "f:*", Follow: true},
 	})
 	for _, tt := range []struct {

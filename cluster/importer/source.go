@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/origin/originkeys"
+	"duva/cluster/origin"
 )
 
 // Target is the server into which the keys come.
@@ -19,7 +19,7 @@ type Target struct {
 	SkipUnknown   bool // it leaves out the keys whose types it lacks
 	*cache.Layout      // in which no shard splits
 
-	Origins *originkeys.Lines // nil: it has none
+	Origins *origin.Lines // nil: it has none
 }
 
 // Lanes returns the number of lanes: one for each first shard of a cluster.

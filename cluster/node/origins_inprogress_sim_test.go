@@ -11,7 +11,6 @@ import (
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
-	"duva/cluster/origin/idempotency"
 	"duva/config"
 )
 
@@ -27,9 +26,9 @@ func (s *busyService) Store(_ string, _, _ uint64, writes []origin.Write, done f
 	switch value := string(writes[0].Value); {
 	case value == "old" && s.silent:
 		s.silent = false
-		done(0, idempotency.Unanswered{Reason: errors.New("no answer")})
+		done(0, origin.Unanswered{Reason: errors.New("no answer")})
 	case value == "old" && s.busy:
-		done(0, idempotency.Conflict{Refused: origin.Refused{Reason: "409 Conflict"}})
+		done(0, origin.WebConflict{Refused: origin.Refused{Reason: "409 Conflict"}})
 	default:
 		s.values = append(s.values, value)
 		done(-1, nil)

@@ -10,7 +10,6 @@ import (
 
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 )
 
 // reconnect invalidates all keys by a new connection for the notices.
@@ -44,7 +43,7 @@ func TestOneSlowLoadIsNoOutage(t *testing.T) {
 		w.Origin.Fault = func(string) (time.Duration, error) { return time.Second, assert.AnError }
 		assert.Contains(t, do("GET row:a"), "is down")
 		w.RunFor(time.Second)
-		w.Origin.Fault = func(string) (time.Duration, error) { return 0, freshness.ErrTimeout }
+		w.Origin.Fault = func(string) (time.Duration, error) { return 0, origin.ErrTimeout }
 		assert.Contains(t, do("GET row:a"), "is down: no answer")
 	})
 }

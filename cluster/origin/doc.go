@@ -1,10 +1,9 @@
 // Package origin decides how a server loads missing keys from their origins: the databases and web services behind the
 // cache. .docs/origins.md describes the settings.
 //
-// There are only a few types. [Origin] is the port to a database or service; its implementations are under
-// cluster/origin/driver, one for each URL scheme. A [Table] records which keys of one owner are being
-// loaded, and a [Breaker] decides how many loads an origin gets while it recovers from a failure. An owner uses its
-// table like this:
+// [Origin] is the port to a database or service; its implementations are its subpackages postgres, mysql, redis and
+// web. A [Table] records which keys of one owner are being loaded, and a [Breaker] decides how many loads an origin
+// gets while it recovers from a failure. An owner uses its table like this:
 //
 //	t := origin.NewTable(lines, owners)
 //
@@ -61,6 +60,36 @@
 //
 // Failures in a row may be those of single keys. [Witnesses] has the keys with which the server asks whether the origin itself works.
 //
+// # Freshness
+//
+// A followed origin is one that reports its changes to a [Follower]. While the database is reachable, a cached
+// value trails its rows by at most the lag option, and is current after ORIGIN SYNC.
+//
+// [Barriers] is its port for that, independently of any database. The following types make a node's decisions. Except
+// for DueQueue, they take times from a clock that never jumps:
+//
+//   - [BarrierQueue] lets callers share barriers.
+//   - [Lag] says when an origin's keys are too old.
+//   - [Recordings] says which keys a new leader may keep.
+//   - [VerifySample], [Verification] and [Unordered] choose and compare keys for the verify option.
+//   - [Invalidations] counts the reasons why all keys were invalidated.
+//   - [DueQueue] holds the keys that need background work.
+//
+// # Leader changes
+//
+// Every node receives an origin's change notifications, but only a shard's leader deletes keys. A new leader cannot
+// know which notifications the old one missed, so it marks all followed keys as stale. A planned [Handover] avoids
+// that:
+//
+//	leader                               each replica
+//	  | ---------- Record(token) ---------> records all later notifications
+//	  | <----------------------------------
+//	Prove: a barrier, and its deletions are committed
+//	  | ---------- Vouch(token) ----------> now knows every key that may be stale
+//
+// Keys that changed before the barrier have been deleted. Notifications of later changes reach each replica after its
+// Record. So whichever replica leads next only has to delete the keys that it recorded.
+//
 // # Limits
 //
 // 10,000 loads may be under way, and the tables have 65,536 keys at most. Beyond that they forget the oldest results, so
@@ -70,4 +99,10 @@
 //
 // A lock for each key in the cache would do the same for one server. But clients would have to wait for it in turn, and a
 // deletion would wait for the database. Here a deletion never waits.
+//
+// A marker in the Raft log could replace the Record and Vouch messages. But a replica may apply the marker at any later
+// time, so only clocks could tell which of its notifications the marker covers.
+//
+// When an origin lags, we repeatedly mark its keys as stale instead of shortening their TTLs. That also covers cached
+// misses, written values and EXPIRE, and doesn't change the TTLs that clients can see.
 package origin

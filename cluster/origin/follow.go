@@ -9,6 +9,8 @@ type Follower interface {
 	Began(done func())
 	// Changed reports changes of keys. The receiver owns their memory.
 	Changed(keys [][]byte, done func())
+	// ChangedAll reports that any key of the origin may have changed. It scans the whole cache.
+	ChangedAll(why Reason, done func())
 	// Lost reports that some or all changes are not reported any more. The origin tries again.
 	Lost(err error)
 }

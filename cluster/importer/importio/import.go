@@ -39,7 +39,7 @@ import (
 	"duva/cluster/importer"
 	"duva/cluster/netio/outbound"
 	"duva/cluster/node"
-	"duva/cluster/origin/originkeys"
+	"duva/cluster/origin"
 	"duva/resp"
 )
 
@@ -204,7 +204,7 @@ func (s *Server) newImport(
 	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(),
 		AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout().First(), Live: state == importReceives,
-		Origins: originkeys.New(s.Node.Config().Origins), SkipUnknown: losses.Skip}
+		Origins: origin.NewLines(s.Node.Config().Origins), SkipUnknown: losses.Skip}
 	m := &importing{srv: s, source: source, server: server, target: target,
 		plan: importer.NewPlan(s.Node.Commands(), target), state: state,
 		moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}

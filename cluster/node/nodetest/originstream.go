@@ -5,12 +5,11 @@ import (
 	"slices"
 
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 )
 
 // Notices simulates the connection on which a database streams its commits to one node. As in logical replication, a
 // commit may enter the stream before it is visible to loads. Its notice and all later ones are held back until it is.
-// Notices implements freshness.Barriers.
+// Notices implements origin.Barriers.
 type Notices struct {
 	Later   func(f func())                       // calls f after the connection's latency
 	Sending func(keys [][]byte) (handled func()) // optional; observes each notice, where nil keys means all keys
@@ -55,7 +54,7 @@ func (n *Notices) Cut(after func(connect func())) {
 	n.follower.Lost(errors.New("connection reset"))
 	for _, a := range lost {
 		if a.passed != nil {
-			a.passed(freshness.ErrUnfollowed)
+			a.passed(origin.ErrUnfollowed)
 		} else if !a.visible {
 			n.waiting = append(n.waiting, a)
 		}
@@ -76,16 +75,16 @@ func (n *Notices) Announce(key string) (visible func()) {
 	}
 }
 
-// Sync implements freshness.Barriers.
+// Sync implements origin.Barriers.
 func (n *Notices) Sync(done func(error)) {
 	n.Syncs++
 	n.CatchUp(done)
 }
 
-// CatchUp implements freshness.Barriers.
+// CatchUp implements origin.Barriers.
 func (n *Notices) CatchUp(done func(error)) {
 	if n.link == 0 {
-		done(freshness.ErrUnfollowed)
+		done(origin.ErrUnfollowed)
 		return
 	}
 	n.waiting = append(n.waiting, &announcement{visible: true, passed: done})

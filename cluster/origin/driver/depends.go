@@ -23,7 +23,7 @@ func (o *Origin) SetDepends(r *autodepends.Result) (changed bool) {
 	return !autodepends.Equal(before, r.Depends)
 }
 
-// Dependencies implements freshness.Dependent.
+// Dependencies implements origin.Dependent.
 func (o *Origin) Dependencies() (derived, warning string) {
 	r := o.resolved.Load()
 	if r == nil {

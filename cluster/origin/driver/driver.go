@@ -22,7 +22,6 @@ import (
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/autodepends"
 	"duva/cluster/origin/driver/changes"
-	"duva/cluster/origin/freshness"
 	"duva/config"
 )
 
@@ -83,9 +82,9 @@ type Origin struct {
 	Settings config.Origin
 	Index    int // position among the origin settings, from 0
 	feed     *Feed
-	lookups  atomic.Uint64                    // number of finished lookups; see syncLookups
-	outdated atomic.Pointer[freshness.Reason] // see InvalidateAll
-	exchange *exchange                        // nil unless the node is in a cluster
+	lookups  atomic.Uint64                 // number of finished lookups; see syncLookups
+	outdated atomic.Pointer[origin.Reason] // see InvalidateAll
+	exchange *exchange                     // nil unless the node is in a cluster
 	chain    atomic.Pointer[chain]
 	resolved atomic.Pointer[autodepends.Result] // nil if Settings.Depends applies
 	presets  atomic.Pointer[[]string]           // see SetPresets; nil until a load has described the table
@@ -217,7 +216,7 @@ func (o *Origin) ClientError(err error) error {
 	case o.running.Err() != nil:
 		return origin.ErrClosed
 	case errors.Is(err, outbound.ErrNoAnswer):
-		return fmt.Errorf("%w within %s", freshness.ErrTimeout, o.Settings.Timeout)
+		return fmt.Errorf("%w within %s", origin.ErrTimeout, o.Settings.Timeout)
 	}
 	return err
 }

@@ -10,7 +10,6 @@ import (
 	"duva/cluster/netio/outbound"
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/changes"
-	"duva/cluster/origin/freshness"
 	"duva/config"
 )
 
@@ -33,7 +32,7 @@ type Feed struct {
 	open      int                         // number of origins not yet closed
 	followers map[*Origin]origin.Follower // set by Origin.Follow, removed by Origin.Close
 	relaying  bool                        // Relay is running and will complete the waiters
-	waiters   []changes.Waiter            // barriers that Relay has not taken yet; bounded by freshness.Barriers
+	waiters   []changes.Waiter            // barriers that Relay has not taken yet; bounded by origin.Barriers
 	barrier   func(done func(error))      // see DivertBarriers
 }
 
@@ -125,10 +124,10 @@ func (f *Feed) Lost(err error) {
 	}
 }
 
-// Sync implements freshness.Barriers.
+// Sync implements origin.Barriers.
 func (o *Origin) Sync(done func(error)) { o.syncLookups(0, done) }
 
-// CatchUp implements freshness.Barriers.
+// CatchUp implements origin.Barriers.
 func (o *Origin) CatchUp(done func(error)) { o.await(false, done) }
 
 func (o *Origin) await(exact bool, done func(error)) {
@@ -139,7 +138,7 @@ func (o *Origin) await(exact bool, done func(error)) {
 	case f.barrier != nil:
 		go f.barrier(done)
 	case !f.relaying:
-		go done(freshness.ErrUnfollowed)
+		go done(origin.ErrUnfollowed)
 	default:
 		if r := f.route.Load(); r != nil {
 			done = r.afterProbes(o, exact, done)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 	"duva/config"
 )
 
@@ -84,7 +84,7 @@ func (o *Origin) syncLookups(repeats int, done func(error)) {
 		case repeats < c.links:
 			o.syncLookups(repeats+1, done)
 		case c.recursive:
-			o.InvalidateAll(freshness.Recursion)
+			o.InvalidateAll(origin.ReasonRecursion)
 			o.await(true, done)
 		default:
 			done(nil)

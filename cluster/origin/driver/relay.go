@@ -9,7 +9,6 @@ import (
 	"duva/cluster/netio/outbound"
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/changes"
-	"duva/cluster/origin/freshness"
 )
 
 const (
@@ -57,7 +56,7 @@ func (f *Feed) Relay(source Source) error {
 	}
 	defer func() {
 		r.barriers.Add(f.takeWaiters(false)...)
-		r.barriers.Fail(allOrigins, freshness.ErrUnfollowed)
+		r.barriers.Fail(allOrigins, origin.ErrUnfollowed)
 	}()
 	go r.read()
 	for {
@@ -152,7 +151,7 @@ func (r *relay) step() error {
 			unreported.Add(index)
 		}
 	}
-	r.barriers.Fail(unfollowed, freshness.ErrUnfollowed)
+	r.barriers.Fail(unfollowed, origin.ErrUnfollowed)
 	r.barriers.Release(unreported)
 	return nil
 }

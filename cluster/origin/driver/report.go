@@ -6,7 +6,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/changes"
-	"duva/cluster/origin/freshness"
 )
 
 // reporter turns a relay's batches into calls to one origin's follower.
@@ -17,8 +16,8 @@ type reporter struct {
 	pattern origin.Pattern
 	status  Status // zero before the first inspection
 	all     changes.Throttle
-	why     freshness.Reason // why all.Wanted is set
-	fenced  bool             // loads may reach a standby
+	why     origin.Reason // why all.Wanted is set
+	fenced  bool          // loads may reach a standby
 }
 
 // report invalidates the keys that batch affects. If suspect is set, it inspects the tables first.
@@ -40,19 +39,19 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	keys = r.origin.appendIrregular(keys)
 	switch outdated := r.origin.outdated.Swap(nil); {
 	case misread:
-		r.wantAll(freshness.Schema)
+		r.wantAll(origin.ReasonSchema)
 	case batch.Large.Has(r.origin.Index):
-		r.wantAll(freshness.Overflow)
+		r.wantAll(origin.ReasonOverflow)
 	case batch.All.Has(r.origin.Index):
-		r.wantAll(freshness.Unkeyed)
+		r.wantAll(origin.ReasonUnkeyed)
 	case all:
-		r.wantAll(freshness.Lookup)
+		r.wantAll(origin.ReasonLookup)
 	case outdated != nil:
 		r.wantAll(*outdated)
 	}
 	switch {
 	case r.all.Take(time.Now()):
-		return r.reportAll(func(done func()) { freshness.ChangedAll(f, r.why, done) })
+		return r.reportAll(func(done func()) { f.ChangedAll(r.why, done) })
 	case len(keys) == 0:
 		return nil
 	}
@@ -64,7 +63,7 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 }
 
 // wantAll schedules an invalidation of all keys. If one is already pending, it keeps its reason.
-func (r *reporter) wantAll(why freshness.Reason) {
+func (r *reporter) wantAll(why origin.Reason) {
 	if !r.all.Wanted {
 		r.all.Wanted, r.why = true, why
 	}
@@ -86,7 +85,7 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 		r.origin.beginSharing()
 		return true, r.reportAll(f.Began)
 	case before.Version != r.status.Version:
-		r.wantAll(freshness.Schema)
+		r.wantAll(origin.ReasonSchema)
 	}
 	return false, nil
 }
@@ -163,4 +162,4 @@ func (r *reporter) appendKey(keys, wildcards [][]byte) [][]byte {
 }
 
 // InvalidateAll asks the relay to invalidate all of the origin's keys, as soon as changes.Throttle allows.
-func (o *Origin) InvalidateAll(why freshness.Reason) { o.outdated.Store(&why) }
+func (o *Origin) InvalidateAll(why origin.Reason) { o.outdated.Store(&why) }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/netio/outbound"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 )
 
 // A barrier (see Feed) succeeds only after a recent probe of the server's address. The probe may have begun at most
@@ -101,7 +101,7 @@ type routedOrigin struct {
 // RelayFrom is like Relay, but only runs while the feed's address leads to primary; see route.
 func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 	ctx, cancel := context.WithCancelCause(f.running)
-	defer cancel(freshness.ErrUnfollowed)
+	defer cancel(origin.ErrUnfollowed)
 	probers := map[string]*prober{}
 	proberOf := func(url string, o *Origin, dial Dialer) *prober {
 		if probers[url] == nil {

@@ -7,7 +7,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/keyvariants"
-	"duva/cluster/origin/freshness"
 )
 
 // spellings holds the state that an origin's loads and feed share about rows with several keys, as under a
@@ -64,7 +63,7 @@ func (o *Origin) NoteKey(key origin.Key) {
 	}
 }
 
-// Irregular implements freshness.IrregularKeys.
+// Irregular implements origin.IrregularKeys.
 func (o *Origin) Irregular() func(key []byte) bool {
 	s := o.spellings.inexact()
 	if s == nil {
@@ -84,7 +83,7 @@ func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
 	}
 	all := s.rule.Spell(values)
 	if all == nil {
-		r.origin.InvalidateAll(freshness.Spelling)
+		r.origin.InvalidateAll(origin.ReasonSpelling)
 	}
 	for _, wildcards := range all {
 		keys = append(keys, r.pattern.Key(wildcards))
@@ -98,7 +97,7 @@ func (o *Origin) appendIrregular(keys [][]byte) [][]byte {
 	defer o.spellings.mu.Unlock()
 	others, all := o.spellings.irregular.Take(keys)
 	if all {
-		o.InvalidateAll(freshness.Spelling)
+		o.InvalidateAll(origin.ReasonSpelling)
 	}
 	return append(keys, others...)
 }

@@ -15,7 +15,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/origin/mysql/binlog"
 	"duva/cluster/origin/mysql/mysqltest"
 	"duva/config"
@@ -151,10 +150,10 @@ func (db *fixture) expect(statements, want string) {
 
 func (db *fixture) Began(done func()) {
 	db.Lost(nil)
-	db.ChangedAll(freshness.Connect, done)
+	db.ChangedAll(origin.ReasonConnect, done)
 }
 
-func (db *fixture) ChangedAll(_ freshness.Reason, done func()) {
+func (db *fixture) ChangedAll(_ origin.Reason, done func()) {
 	db.Changed([][]byte{[]byte("all")}, done)
 }
 

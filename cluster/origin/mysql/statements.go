@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"duva/cluster/origin"
 	"duva/cluster/origin/driver/changes"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/origin/mysql/binlog"
 	"duva/cluster/origin/mysql/binlogcheck"
 )
@@ -106,7 +106,7 @@ func (s *logSource) endAudit(id uint64) bool {
 	delete(s.audits.waiting, id)
 	for o, i := range s.origins {
 		if !a.isolated || s.audits.migrated >= a.end || slices.ContainsFunc(a.tables, i.Concerns) {
-			o.InvalidateAll(freshness.Unkeyed)
+			o.InvalidateAll(origin.ReasonUnkeyed)
 		}
 	}
 	return true

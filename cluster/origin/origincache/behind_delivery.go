@@ -8,7 +8,6 @@ import (
 
 	"duva/cache"
 	"duva/cluster/origin"
-	"duva/cluster/origin/idempotency"
 	"duva/config"
 	"duva/persist/rdb"
 )
@@ -28,7 +27,7 @@ type delivery struct {
 	rows           returnedRows   // rows that differ from what was written
 	warned         bool           // already warned that the origin is no longer configured
 
-	attempts idempotency.History
+	attempts origin.Attempts
 	refused  bool // the origin refused a write, so no earlier leader can have sent the writes after it
 }
 

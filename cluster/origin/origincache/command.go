@@ -9,7 +9,7 @@ import (
 	"duva/cache"
 	"duva/cluster/level"
 	"duva/cluster/node/handler"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 	"duva/cluster/session/trait"
 	"duva/resp"
 )
@@ -135,7 +135,7 @@ func originList(e *Engine, _ Caller, call *cache.Call) {
 				text += fmt.Sprintf(", the oldest %v ago", time.Duration(o.age.Load())*time.Millisecond)
 			}
 		}
-		r.BulkString(text + freshness.ListDependencies(o.port))
+		r.BulkString(text + origin.ListDependencies(o.port))
 	}
 }
 
@@ -161,7 +161,7 @@ func originStale(e *Engine, c Caller, call *cache.Call) {
 	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.Later()
 	for _, o := range e.presentOrigins() {
 		if string(glob) == "*" || string(glob) == o.cfg.Pattern {
-			o.invalidated(freshness.Command)
+			o.invalidated(origin.ReasonCommand)
 		}
 	}
 	all := make([]*notice, len(e.shards))

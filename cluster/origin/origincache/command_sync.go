@@ -14,7 +14,6 @@ import (
 	"duva/cache"
 	"duva/cluster/node/handler"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 	"duva/resp"
 )
 
@@ -114,7 +113,7 @@ func (w *syncWait) start(limit time.Duration) {
 	w.stopTimer = w.origins[0].after(limit, func() { w.report(errSyncTimeout) })
 	barriers.Add(len(w.origins))
 	for _, o := range w.origins {
-		o.awaitBarrier(freshness.Caller{Until: e.sys.Elapsed() + limit, Done: func(err error) {
+		o.awaitBarrier(origin.BarrierWaiter{Until: e.sys.Elapsed() + limit, Done: func(err error) {
 			if err != nil {
 				w.end(fmt.Errorf("ORIGIN %s may have old values: %w", o.cfg.Pattern, err))
 				return
@@ -252,7 +251,7 @@ func (w *syncWait) ledShards(s *Shard, shard int) (logs []*Log, ready bool) {
 }
 
 // awaitBarrier queues c for the origin's next barrier. Any goroutine may call it.
-func (a *originActor) awaitBarrier(c freshness.Caller) {
+func (a *originActor) awaitBarrier(c origin.BarrierWaiter) {
 	a.after(0, func() {
 		if a.fresh.barriers.Add(c, a.engine.sys.Elapsed()) {
 			a.serveCallers()
@@ -262,7 +261,7 @@ func (a *originActor) awaitBarrier(c freshness.Caller) {
 
 // serveCallers runs barriers back to back for as long as callers are waiting.
 func (a *originActor) serveCallers() {
-	a.passBarrier(freshness.Barriers.Sync, func(err error) {
+	a.passBarrier(origin.Barriers.Sync, func(err error) {
 		served, begin := a.fresh.barriers.End()
 		if begin {
 			a.serveCallers()
@@ -273,18 +272,18 @@ func (a *originActor) serveCallers() {
 	})
 }
 
-// passBarrier calls barrier, a method of freshness.Barriers, and passes its result to done in a later turn of the
+// passBarrier calls barrier, a method of origin.Barriers, and passes its result to done in a later turn of the
 // actor.
-func (a *originActor) passBarrier(barrier func(freshness.Barriers, func(error)), done func(error)) {
+func (a *originActor) passBarrier(barrier func(origin.Barriers, func(error)), done func(error)) {
 	ended := func(err error) {
 		if reason := a.unfollowed.Load(); reason != nil {
-			err = fmt.Errorf("%w: %s", freshness.ErrUnfollowed, *reason)
+			err = fmt.Errorf("%w: %s", origin.ErrUnfollowed, *reason)
 		}
 		a.after(0, func() { done(err) })
 	}
-	if port, ok := a.port.(freshness.Barriers); ok {
+	if port, ok := a.port.(origin.Barriers); ok {
 		barrier(port, ended)
 	} else {
-		ended(freshness.ErrNoBarriers)
+		ended(origin.ErrNoBarriers)
 	}
 }

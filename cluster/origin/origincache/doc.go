@@ -27,8 +27,8 @@
 // and takes time and randomness from the actor system, so the simulations in packages node and clustertest run it
 // unchanged. Most of its tests are in those packages.
 //
-// Related packages are origin (the interface to a database, and the state machines for loads, outboxes and backlogs),
-// freshness (the rules for following) and driver (the connections).
+// Related packages are origin (the interface to a database, and the state machines for loads, outboxes and backlogs,
+// and the rules for following) and driver (the connections).
 //
 // # Words
 //

@@ -8,7 +8,6 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/session"
 	"duva/config"
 )
@@ -78,8 +77,8 @@ func (e *Engine) Start(all *cache.Space, cfgs []config.Origin, ports []origin.Or
 	e.all = all
 	for id := range cfgs {
 		a := &originActor{engine: e, id: id, cfg: &cfgs[id], port: ports[id], size: firstSize}
-		a.fresh.invalidations.Store(new(freshness.Invalidations))
-		a.fresh.unordered = freshness.UnorderedIn(a.cfg.Get, a.cfg.Rows > 0)
+		a.fresh.invalidations.Store(new(origin.Invalidations))
+		a.fresh.unordered = origin.UnorderedIn(a.cfg.Get, a.cfg.Rows > 0)
 		loads := e.layout.Owners * (1 + origin.MostLoads(e.layout.Owners))
 		a.ref = actor.Spawn[originMessage](e.sys, "origin", 2*(loads+e.maxShards), a)
 		e.origins = append(e.origins, a)

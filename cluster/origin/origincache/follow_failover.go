@@ -8,13 +8,13 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/commit"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 )
 
 // cleanup invalidates the followed keys that a log's previous leader may have failed to delete. Only a leader acts on
 // an origin's change notices, so those that arrive during a failover are lost, and the old values would stay until they
 // expire. A new leader therefore makes all of the log's followed keys stale, so that they are reloaded before use, and
-// clients wait until their key has been handled. Package freshness explains how a planned handover keeps most keys.
+// clients wait until their key has been handled. Package origin explains how a planned handover keeps most keys.
 //
 // A cleanup exists for as long as its commands are in flight in the log.
 type cleanup struct {
@@ -71,7 +71,7 @@ func (a *originActor) unknownKeys(recorded bool) func(key []byte) bool {
 	if !recorded {
 		return func([]byte) bool { return true }
 	}
-	if port, ok := a.port.(freshness.IrregularKeys); ok {
+	if port, ok := a.port.(origin.IrregularKeys); ok {
 		return port.Irregular()
 	}
 	return nil
@@ -81,12 +81,12 @@ func (a *originActor) unknownKeys(recorded bool) func(key []byte) bool {
 // which is not counted.
 func (a *originActor) failedOver(log int) {
 	if log != Whole {
-		a.invalidated(freshness.Failover)
+		a.invalidated(origin.ReasonFailover)
 	}
 }
 
 // suspects returns the origin's keys that may be stale after the handover of a log. After a split, they may include
-// keys of other logs. If known is false, any key may be stale. See freshness.Recordings.Suspects.
+// keys of other logs. If known is false, any key may be stale. See origin.Recordings.Suspects.
 func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	if log == Whole || o.followError() != "" {
 		return nil, false
@@ -94,9 +94,9 @@ func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	return s.loader.following.recordings.Suspects(o.partIn(log))
 }
 
-// partIn returns the freshness.Part that identifies the origin's keys in a shard.
-func (a *originActor) partIn(shard int) freshness.Part {
-	return freshness.Part{Origin: a.id, First: a.engine.layout.FirstSlot(shard), End: a.engine.layout.EndSlot(shard)}
+// partIn returns the origin.SlotRange that identifies the origin's keys in a shard.
+func (a *originActor) partIn(shard int) origin.SlotRange {
+	return origin.SlotRange{Origin: a.id, First: a.engine.layout.FirstSlot(shard), End: a.engine.layout.EndSlot(shard)}
 }
 
 // postponeUnsent acts as if a notice had arrived for each unsent write. The previous leader may have stored the write,
@@ -173,17 +173,17 @@ func (c *cleanup) mustWait(s *Shard, k *cache.Key) bool {
 
 // Handover returns this node's side of planned leadership transfers, or nil if it follows no origin. Any goroutine may
 // call it.
-func (e *Engine) Handover() freshness.Handover {
+func (e *Engine) Handover() origin.Handover {
 	if len(e.followedOrigins()) == 0 {
 		return nil
 	}
 	return handover{e}
 }
 
-// handover implements freshness.Handover.
+// handover implements origin.Handover.
 type handover struct{ engine *Engine }
 
-// Record implements freshness.Handover.
+// Record implements origin.Handover.
 func (h handover) Record(shard int, token uint64, done func()) {
 	s := h.engine.shards[h.engine.layout.Owner(shard)]
 	s.port.Hold(func() {
@@ -191,12 +191,12 @@ func (h handover) Record(shard int, token uint64, done func()) {
 		for _, o := range h.engine.followedOrigins() {
 			recordings.Record(o.partIn(shard), token, s.engine.sys.Elapsed())
 		}
-		s.port.After(freshness.RecordingTime, func() { recordings.Expire(s.engine.sys.Elapsed()) })
+		s.port.After(origin.RecordingTime, func() { recordings.Expire(s.engine.sys.Elapsed()) })
 		done()
 	})
 }
 
-// Prove implements freshness.Handover.
+// Prove implements origin.Handover.
 func (h handover) Prove(shard int, limit time.Duration, done func(patterns []string)) {
 	followed, all := h.engine.followedOrigins(), new(actor.Join)
 	patterns := make([]string, len(followed))
@@ -213,7 +213,7 @@ func (h handover) Prove(shard int, limit time.Duration, done func(patterns []str
 	all.OnZero(func() { done(slices.DeleteFunc(patterns, func(p string) bool { return p == "" })) })
 }
 
-// Vouch implements freshness.Handover.
+// Vouch implements origin.Handover.
 func (h handover) Vouch(shard int, token uint64, patterns []string, done func()) {
 	s := h.engine.shards[h.engine.layout.Owner(shard)]
 	s.port.Hold(func() {

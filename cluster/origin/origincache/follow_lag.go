@@ -5,40 +5,40 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 )
 
-// freshnessState is an originActor's state for the guarantees described in package freshness.
+// freshnessState is an originActor's state for the guarantees described in package origin.
 type freshnessState struct {
-	barriers freshness.BarrierQueue
+	barriers origin.BarrierQueue
 
 	// The following fields are shared with other actors.
-	behind          atomic.Int64 // a time.Duration: see freshness.Lag.Behind
+	behind          atomic.Int64 // a time.Duration: see origin.Lag.Behind
 	late            atomic.Bool
 	verified, wrong atomic.Int64
 	lastWrong       atomic.Pointer[wrongKey]
-	invalidations   atomic.Pointer[freshness.Invalidations]
-	invalidatedAt   atomic.Int64        // Unix milliseconds of the last invalidation of all keys
-	unordered       freshness.Unordered // never changes after Start
+	invalidations   atomic.Pointer[origin.Invalidations]
+	invalidatedAt   atomic.Int64     // Unix milliseconds of the last invalidation of all keys
+	unordered       origin.Unordered // never changes after Start
 }
 
 // watchLag enforces the lag option. It reschedules itself until the origin is removed.
-func (a *originActor) watchLag(lag *freshness.Lag) {
+func (a *originActor) watchLag(lag *origin.Lag) {
 	if a.removed.Load() {
 		return
 	}
 	now := a.engine.sys.Elapsed()
 	probe, purge := lag.Step(now, a.failingSince.Load() != 0)
 	if probe {
-		a.passBarrier(freshness.Barriers.CatchUp, func(err error) { lag.Probed(a.engine.sys.Elapsed(), err) })
+		a.passBarrier(origin.Barriers.CatchUp, func(err error) { lag.Probed(a.engine.sys.Elapsed(), err) })
 	}
 	if purge {
-		follower{a}.ChangedAll(freshness.Late, func() { a.after(0, lag.Purged) })
+		follower{a}.ChangedAll(origin.ReasonLate, func() { a.after(0, lag.Purged) })
 	}
 	behind, late := lag.Behind(now)
 	a.fresh.behind.Store(int64(behind))
 	a.fresh.late.Store(late)
-	a.after(freshness.Tick, func() { a.watchLag(lag) })
+	a.after(origin.Tick, func() { a.watchLag(lag) })
 }
 
 // lag returns how long a change in the origin takes to invalidate the cache. It is 0 without the lag option.
@@ -61,7 +61,7 @@ func (a *originActor) notifies() bool {
 }
 
 // invalidated counts an invalidation of all keys of the origin. Any goroutine may call it.
-func (a *originActor) invalidated(why freshness.Reason) {
+func (a *originActor) invalidated(why origin.Reason) {
 	a.fresh.invalidatedAt.Store(a.engine.now())
 	for counts := &a.fresh.invalidations; ; {
 		if old := counts.Load(); counts.CompareAndSwap(old, old.With(why, a.engine.sys.Elapsed())) {

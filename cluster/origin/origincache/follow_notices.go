@@ -7,7 +7,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 	"duva/config"
 )
 
@@ -16,26 +16,26 @@ import (
 // changed key to its shard actor, which deletes it. Notices can be lost when the connection drops, so when they resume,
 // everything that was loaded earlier becomes a stale copy, which clients see only while the origin is down.
 //
-// It implements freshness.Follower and is called from the driver's goroutines.
+// It implements origin.Follower and is called from the driver's goroutines.
 type follower struct{ *originActor }
 
-// followState is a loader's state for the guarantees described in package freshness.
+// followState is a loader's state for the guarantees described in package origin.
 type followState struct {
-	recordings freshness.Recordings
+	recordings origin.Recordings
 	cleanups   map[int]*cleanup // by log number
 	hasLag     bool             // at least one origin has the lag option
 
 	unloading map[string]int // number of deletions in flight from unloadPostponed, by key
 
-	samples []freshness.Sample          // by origin
-	checks  map[string]*freshness.Check // verify checks in flight, by key
-	scratch *cache.Draft                // created when a check first needs it
+	samples []origin.VerifySample           // by origin
+	checks  map[string]*origin.Verification // verify checks in flight, by key
+	scratch *cache.Draft                    // created when a check first needs it
 }
 
 func newFollowState(cfgs []config.Origin) followState {
 	return followState{
 		cleanups: map[int]*cleanup{}, unloading: map[string]int{},
-		samples: make([]freshness.Sample, len(cfgs)), checks: map[string]*freshness.Check{},
+		samples: make([]origin.VerifySample, len(cfgs)), checks: map[string]*origin.Verification{},
 		hasLag: slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return cfg.Lag > 0 }),
 	}
 }
@@ -71,7 +71,7 @@ func (e *Engine) Follow() {
 		o.unfollowed.Store(&lost)
 		o.port.Follow(follower{o})
 		if o.cfg.Lag > 0 {
-			o.after(0, func() { o.watchLag(freshness.NewLag(o.cfg.Lag, e.sys.Elapsed())) })
+			o.after(0, func() { o.watchLag(origin.NewLag(o.cfg.Lag, e.sys.Elapsed())) })
 		}
 		if o.cfg.Verify > 0 {
 			o.after(time.Second, (&verifier{originActor: o}).tick)
@@ -87,16 +87,16 @@ func (e *Engine) followedOrigins() []*originActor {
 // Began implements origin.Follower.
 func (f follower) Began(done func()) {
 	f.after(0, f.reconnected)
-	f.ChangedAll(freshness.Connect, func() {
+	f.ChangedAll(origin.ReasonConnect, func() {
 		f.unfollowed.Store(nil)
 		f.engine.logger.Info("an origin reports its changes", "pattern", f.cfg.Pattern, "url", f.cfg.Shown)
 		done()
 	})
 }
 
-// ChangedAll implements freshness.Follower. watchLag may call it while another notice is in flight, and notify can
+// ChangedAll implements origin.Follower. watchLag may call it while another notice is in flight, and notify can
 // count on only one mailbox slot per origin. So it uses Mailbox.After, which works even if the mailbox is full.
-func (f follower) ChangedAll(why freshness.Reason, done func()) {
+func (f follower) ChangedAll(why origin.Reason, done func()) {
 	f.invalidated(why)
 	// The Redis server may have gained keys that a running fill has missed; see Engine.losses.
 	if f.cfg.KeepsLifetimes() {
@@ -110,7 +110,7 @@ func (f follower) ChangedAll(why freshness.Reason, done func()) {
 	join.OnZero(func() {
 		// Look for new rows, unless the notices are merely late. In that case they will still report those rows, or the
 		// stream will restart and cause another call.
-		if why != freshness.Late {
+		if why != origin.ReasonLate {
 			f.after(0, f.relist)
 		}
 		done()
@@ -265,4 +265,4 @@ func (s *Shard) unloadPostponed(now cache.Millis) {
 	}
 }
 
-var _ freshness.Follower = follower{}
+var _ origin.Follower = follower{}

@@ -6,7 +6,6 @@ import (
 
 	"duva/cache"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 )
 
 // verifier implements the verify option for one origin. A misconfigured trigger or dependency loses notices silently,
@@ -74,7 +73,7 @@ func (v *verifier) roundEnded(keys int) {
 
 // verification is the check of one key. It belongs to the shard actor of the key.
 type verification struct {
-	freshness.Check
+	origin.Verification
 	shard      *Shard
 	of         *originActor
 	key        cache.Key
@@ -100,7 +99,7 @@ func (s *Shard) verify(o *originActor, limit int, staleCount int64, done func(ke
 			}
 		}}
 		v.Cached, v.writes = v.digestIn(s.space), *s.loader.writes.of(v.key.Hash)
-		f.checks[string(key)] = &v.Check
+		f.checks[string(key)] = &v.Verification
 		v.load()
 	}
 }
@@ -141,19 +140,19 @@ func (v *verification) judge(found *origin.Found) {
 	v.Void = v.Void || replaced || arbitrary || !s.verifiable(v.of, v.key.Bytes)
 
 	switch v.Judge(v.digestOf(found), v.digestIn(s.space)) {
-	case freshness.Undecided:
+	case origin.VerdictUndecided:
 		v.ended()
-	case freshness.Right:
+	case origin.VerdictRight:
 		stats.verified.Add(1)
 		v.ended()
-	case freshness.Doubtful:
+	case origin.VerdictDoubtful:
 		w := &syncWait{engine: e, origins: []*originActor{v.of}, key: v.key.Bytes}
 		w.done = func(err error) { v.continueOrEnd(err, v.load) }
 		if e.clustered {
 			w.shards = []int{int(v.key.Shard)}
 		}
 		w.start(verifyTimeout)
-	case freshness.Wrong:
+	case origin.VerdictWrong:
 		stats.verified.Add(1)
 		stats.wrong.Add(1)
 		stats.lastWrong.Store(&wrongKey{fmt.Sprintf("%.100q", v.key.Bytes), s.engine.sys.Elapsed()})
@@ -163,7 +162,7 @@ func (v *verification) judge(found *origin.Found) {
 }
 
 // digestOf returns the digest that a loaded value would have in the cache.
-func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
+func (v *verification) digestOf(found *origin.Found) (sum origin.Digest) {
 	if !found.Exists {
 		return sum
 	}
@@ -177,9 +176,9 @@ func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
 }
 
 // digestIn returns the digest of the key's value in s. It ignores any order that the query leaves unspecified.
-func (v *verification) digestIn(s *cache.Space) freshness.Digest {
+func (v *verification) digestIn(s *cache.Space) origin.Digest {
 	now := v.shard.engine.now()
-	if unordered := v.of.fresh.unordered; unordered != (freshness.Unordered{}) {
+	if unordered := v.of.fresh.unordered; unordered != (origin.Unordered{}) {
 		if text, elements, ok := s.Contents(&v.key, now); ok {
 			return unordered.Digest(text, elements)
 		}
@@ -215,7 +214,7 @@ func (ld *loader) Edits(key []byte) (staysCopy bool) {
 func (m *maintenance) edit(key []byte) (staysCopy bool) {
 	cfg := m.origin.cfg
 	staysCopy = cfg.Follow && cfg.Counts() && !cfg.Writes()
-	if staysCopy && cfg.Verify > 0 && !m.edited.Has(key) && !m.edited.Add(freshness.DueKey{Key: string(key)}) {
+	if staysCopy && cfg.Verify > 0 && !m.edited.Has(key) && !m.edited.Add(origin.DueKey{Key: string(key)}) {
 		m.editsLost = true
 	}
 	return staysCopy

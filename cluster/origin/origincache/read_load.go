@@ -10,7 +10,6 @@ import (
 	"duva/cache"
 	"duva/cluster/commit/entry"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 	"duva/config"
 	"duva/resp"
 )
@@ -380,7 +379,7 @@ func (s *Shard) triesNextSplit(m *loadedKey) bool {
 		}
 		return false
 	}
-	splits, next := freshness.Splits(o.cfg.Pattern, m.load.Key.Name), *m
+	splits, next := origin.KeySplits(o.cfg.Pattern, m.load.Key.Name), *m
 	next.split++
 	if next.split >= len(splits) {
 		return false

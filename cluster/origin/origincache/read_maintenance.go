@@ -6,7 +6,6 @@ import (
 
 	"duva/cache"
 	"duva/cluster/origin"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/session"
 	"duva/config"
 )
@@ -23,30 +22,30 @@ type maintenance struct {
 	// aging holds the values whose deadline is their row's own expiration time, which the TTL and EXPIRE commands need
 	// to see. These values must still leave the cache within the origin's ttl option. If the queue is full, or is
 	// missing the loads of an earlier leader or process, a scan of the cache finds the remaining values.
-	aging   freshness.DueQueue
+	aging   origin.DueQueue
 	scanAt  cache.Millis // when the scan is due, or 0 if none is needed
 	hasFirm bool         // the cache may hold values that belong in the aging queue
 	found   [][]byte     // keys from the last scan that have not been deleted yet
 
 	// extended holds the stale values that are being served because their load failed. They are reloaded when the
 	// origin recovers. If the queue is full, further values stay until their next refresh.
-	extended freshness.DueQueue
+	extended origin.DueQueue
 
 	// wanted holds the missing keys that a search index needs. If the queue is full, a warning is logged.
-	wanted freshness.DueQueue
+	wanted origin.DueQueue
 	warned cache.Millis
 
 	// restored holds the stale copies from an RDB file, whose indexes are defined only after its keys are loaded. It is
 	// larger than wanted, so that an overflow still triggers wanted's warning.
-	restored freshness.DueQueue
+	restored origin.DueQueue
 
 	// absent holds the missing keys for which clients may have cached nil. If the queue is full, further keys are
 	// invalidated immediately.
-	absent freshness.DueQueue
+	absent origin.DueQueue
 
 	// edited holds the copies that clients have changed. Once it has overflowed, verify skips every copy that looks
 	// edited.
-	edited    freshness.DueQueue
+	edited    origin.DueQueue
 	editsLost bool
 
 	loads     int          // loads in flight for extended and wanted
@@ -123,7 +122,7 @@ func (m *maintenance) wroteDeadline(key []byte, deadline cache.Millis, partial b
 // age schedules a value's deletion after the origin's TTL.
 func (m *maintenance) age(key []byte, now cache.Millis) {
 	m.hasFirm = true
-	if !m.aging.Add(freshness.DueKey{Key: string(key), Due: now + m.origin.cfg.TTL.Milliseconds()}) {
+	if !m.aging.Add(origin.DueKey{Key: string(key), Due: now + m.origin.cfg.TTL.Milliseconds()}) {
 		m.planScan()
 	}
 }
@@ -193,7 +192,7 @@ func (m *maintenance) reloadIfIndexed(key []byte) {
 // restore is like reloadIfIndexed, for a key in the RDB file that is being loaded.
 func (m *maintenance) restore(key []byte) {
 	if m.indexable() {
-		m.restored.Add(freshness.DueKey{Key: string(key)})
+		m.restored.Add(origin.DueKey{Key: string(key)})
 	}
 }
 
@@ -218,7 +217,7 @@ func (m *maintenance) changed(key []byte) {
 func (m *maintenance) want(key []byte) {
 	e := m.engine
 	m.origin.indexed.Store(true)
-	if m.wanted.Has(key) || m.wanted.Add(freshness.DueKey{Key: string(key), Due: e.now() + 1}) {
+	if m.wanted.Has(key) || m.wanted.Add(origin.DueKey{Key: string(key), Due: e.now() + 1}) {
 		return
 	}
 	if e.now() >= m.warned+warningPause {
@@ -238,7 +237,7 @@ func (m *maintenance) reload(now cache.Millis) {
 	if m.resumes == 0 {
 		limit += backgroundLoads / m.engine.layout.Owners
 	}
-	for _, queue := range [...]*freshness.DueQueue{&m.extended, &m.wanted} {
+	for _, queue := range [...]*origin.DueQueue{&m.extended, &m.wanted} {
 		for m.loads < limit {
 			next, due := queue.Next(now)
 			if !due {
@@ -252,8 +251,8 @@ func (m *maintenance) reload(now cache.Millis) {
 // backgroundLoad identifies the queued key behind a load that no client is waiting for. The key returns to its queue if
 // the load must be retried.
 type backgroundLoad struct {
-	from *freshness.DueQueue
-	freshness.DueKey
+	from *origin.DueQueue
+	origin.DueKey
 }
 
 // retry makes the key due again after a pause.
@@ -294,7 +293,7 @@ func (m *maintenance) loadEnded(u *update, current bool) {
 	switch {
 	case u.args == nil:
 	case failed:
-		m.extended.Add(freshness.DueKey{Key: string(key), Due: now + retryDelay, Deadline: u.deadline})
+		m.extended.Add(origin.DueKey{Key: string(key), Due: now + retryDelay, Deadline: u.deadline})
 	default:
 		m.gotRow(key, &u.found)
 	}
@@ -349,7 +348,7 @@ func (m *maintenance) readNil(key []byte) {
 	if cfg.Follow || m.absent.Has(key) {
 		return
 	}
-	if !m.absent.Add(freshness.DueKey{Key: string(key), Due: e.now() + cfg.Absent.Milliseconds()}) {
+	if !m.absent.Add(origin.DueKey{Key: string(key), Due: e.now() + cfg.Absent.Milliseconds()}) {
 		m.shard.tracked.Changed(0, key)
 	}
 }

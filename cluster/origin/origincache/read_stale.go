@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 )
 
 // makeStale turns loaded values into stale copies in the shards that this node leads, and marks their loads in flight
@@ -215,7 +215,7 @@ func (s *Shard) serveStale(u *update, now cache.Millis) {
 			end, ok = s.keptUntil(k.Bytes, deadline, now)
 		}
 	}
-	slow := errors.Is(u.err, freshness.ErrTimeout) || s.engine.sys.Elapsed()-u.asked >= o.cfg.Timeout
+	slow := errors.Is(u.err, origin.ErrTimeout) || s.engine.sys.Elapsed()-u.asked >= o.cfg.Timeout
 	if !ok || !o.mayServeStale(end, slow) {
 		return
 	}

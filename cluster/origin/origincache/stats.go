@@ -8,7 +8,7 @@ import (
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/node/handler"
-	"duva/cluster/origin/freshness"
+	"duva/cluster/origin"
 	"duva/config"
 )
 
@@ -54,7 +54,7 @@ func (a *originActor) freshnessFields() string {
 func (a *originActor) invalidationFields() string {
 	var fields strings.Builder
 	for why, n := range a.fresh.invalidations.Load().Counts {
-		fmt.Fprintf(&fields, ",invalidated_%v=%d", freshness.Reason(why), n)
+		fmt.Fprintf(&fields, ",invalidated_%v=%d", origin.Reason(why), n)
 	}
 	return fields.String()
 }
@@ -92,7 +92,7 @@ func (e *Engine) Metrics() (all []Metric) {
 	}
 	for _, o := range origins {
 		for why, count := range o.fresh.invalidations.Load().Counts {
-			m.Samples = append(m.Samples, Sample{o.cfg.Pattern, freshness.Reason(why).String(), float64(count)})
+			m.Samples = append(m.Samples, Sample{o.cfg.Pattern, origin.Reason(why).String(), float64(count)})
 		}
 	}
 	return append(all, m)
@@ -157,7 +157,7 @@ func (e *Engine) Facts(now time.Duration) (all []findings.Origin) {
 			f.Unfollowed = a.followError()
 		}
 		f.Differs, f.Invalidated = a.recentWrongKey(now), a.repeatedInvalidations(now)
-		_, f.Depends = freshness.Dependencies(a.port)
+		_, f.Depends = origin.Dependencies(a.port)
 		all = append(all, f)
 	}
 	return all
@@ -168,9 +168,9 @@ func (a *originActor) repeatedInvalidations(now time.Duration) string {
 	var causes []string
 	for _, why := range a.fresh.invalidations.Load().Repeated(now) {
 		switch tables := a.wholeTables(); {
-		case why != freshness.Connect && !strings.Contains(a.cfg.Pattern, "*"):
+		case why != origin.ReasonConnect && !strings.Contains(a.cfg.Pattern, "*"):
 			// The origin has a single key, so no change could invalidate fewer.
-		case why == freshness.Unkeyed && tables != nil:
+		case why == origin.ReasonUnkeyed && tables != nil:
 			causes = append(causes, "every change to the table "+strings.Join(tables, " or ")+" invalidates them all")
 		default:
 			causes = append(causes, why.Cause())

@@ -6,7 +6,6 @@ import (
 
 	"duva/cache"
 	"duva/cluster/origin"
-	"duva/cluster/origin/idempotency"
 	"duva/config"
 )
 
@@ -47,7 +46,7 @@ type writeQueue struct {
 	name     string // the outbox's name in the origin; with a log, empty until writerFencing opens the queue
 
 	abandoned bool // replaced by a new queue, usually after a leadership change
-	attempts  idempotency.History
+	attempts  origin.Attempts
 
 	announced leaderOutboxes // the outboxes that this leader announced; set by writerFencing.open
 	queuePause

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/cluster/origin"
 	"duva/cluster/origin/driver"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/origin/postgres/pgtest"
 )
 
@@ -116,7 +116,7 @@ func TestFollowDerivesOnlyWhatTheTreeProves(t *testing.T) {
 	}
 	origins := openLines(t, db, lines...)
 	for i, fault := range driver.Examine(origins) {
-		derived, warning := freshness.Dependencies(origins[i])
+		derived, warning := origin.Dependencies(origins[i])
 		derived = strings.NewReplacer("' depends '", "; ", "depends '", "", "'", "").Replace(derived)
 		assert.Equal(t, tests[i].want, derived+warning, tests[i].from)
 		assert.ErrorContains(t, fault, "ORIGIN SQL", tests[i].from)

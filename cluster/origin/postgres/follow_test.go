@@ -15,7 +15,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver"
-	"duva/cluster/origin/freshness"
 	"duva/cluster/origin/postgres/pgtest"
 	"duva/config"
 	"duva/resp/proctest"
@@ -57,10 +56,10 @@ func openLines(t *testing.T, db *pgtest.Server, lines ...string) (all []origin.O
 
 func (w *watcher) Began(done func()) {
 	w.Lost(nil)
-	w.ChangedAll(freshness.Connect, done)
+	w.ChangedAll(origin.ReasonConnect, done)
 }
 
-func (w *watcher) ChangedAll(_ freshness.Reason, done func()) {
+func (w *watcher) ChangedAll(_ origin.Reason, done func()) {
 	w.Changed([][]byte{[]byte("all")}, done)
 }
 
@@ -234,7 +233,7 @@ func TestFollowReportsEachChangeToItsLineBeforeSyncEnds(t *testing.T) {
 		db.SQL(map[string]string{
 			"yes": "ALTER TABLE t DISABLE TRIGGER ALL", "log": "ALTER PUBLICATION duva DROP TABLE t",
 		}[mode])
-		assert.ErrorIs(t, result(plain.Sync), freshness.ErrUnfollowed)
+		assert.ErrorIs(t, result(plain.Sync), origin.ErrUnfollowed)
 		assert.NoError(t, result(parts.Sync), "the fault of one line does not concern the others")
 		for _, w := range all {
 			w.Close()

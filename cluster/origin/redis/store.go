@@ -102,7 +102,7 @@ type trackingConn struct {
 	sent  []*pendingStore // stores awaiting replies, oldest first
 	ended error           // why the connection closed
 
-	barriers []func(error) // in flight, oldest first; see freshness.Barriers for the limit
+	barriers []func(error) // in flight, oldest first; see origin.Barriers for the limit
 }
 
 type pendingStore struct {

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cluster/origin"
-	"duva/cluster/origin/idempotency"
 )
 
 func TestAStoreReportsWhetherAnEarlierAttemptMayStillRun(t *testing.T) {
@@ -26,10 +25,10 @@ func TestAStoreReportsWhetherAnEarlierAttemptMayStillRun(t *testing.T) {
 		})
 		store := func() error { return o.store(&origin.Write{Key: key, Delete: deletes}, "1") }
 		for i, want := range []bool{true, true, false, false} {
-			assert.Equal(t, want, errors.As(store(), &idempotency.Unanswered{}), "status %d", statuses[i])
+			assert.Equal(t, want, errors.As(store(), &origin.Unanswered{}), "status %d", statuses[i])
 		}
 		refusal := origin.Refused{Reason: "409 Conflict"}
-		assert.Equal(t, idempotency.Conflict{Refused: refusal}, store())
-		assert.Equal(t, idempotency.Conflict{Refused: refusal, Resent: true}, store(), "net/http retries on its own")
+		assert.Equal(t, origin.WebConflict{Refused: refusal}, store())
+		assert.Equal(t, origin.WebConflict{Refused: refusal, Resent: true}, store(), "net/http retries on its own")
 	}
 }

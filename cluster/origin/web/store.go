@@ -15,7 +15,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver"
-	"duva/cluster/origin/idempotency"
 )
 
 // Store implements origin.Origin. The node stores one key at a time, because a web service can't accept or reject
@@ -61,7 +60,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		if sent.Load() == 0 {
 			return driver.NotSent{Reason: err}
 		}
-		return idempotency.Unanswered{Reason: err}
+		return origin.Unanswered{Reason: err}
 	}
 	defer o.finish(reply)
 	text, _ := io.ReadAll(io.LimitReader(reply.Body, 4<<10))
@@ -72,13 +71,13 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		reason, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
 		refusal := origin.Refused{Reason: strings.TrimSpace(reply.Status + " " + reason)}
 		if code == http.StatusConflict {
-			return idempotency.Conflict{Refused: refusal, Resent: sent.Load() > 1}
+			return origin.WebConflict{Refused: refusal, Resent: sent.Load() > 1}
 		}
 		return refusal
 	}
 	err = fmt.Errorf("the service replied %q", reply.Status)
 	if reply.StatusCode == http.StatusGatewayTimeout || sent.Load() > 1 {
-		return idempotency.Unanswered{Reason: err}
+		return origin.Unanswered{Reason: err}
 	}
 	return err
 }

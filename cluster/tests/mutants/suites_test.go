@@ -119,7 +119,6 @@ var suites = []*suite{
 	{of: []string{"cluster/origin/driver/lookup_share.go"}, dir: "cluster/origin/driver",
 		files: "lookup_share_test.go"},
 	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origins_invalidate_sim_test.go"},
-	{of: []string{"cluster/origin/freshness"}, dir: "cluster/origin/freshness", files: "*_test.go"},
 	{of: []string{originsDir + "/follow_failover.go", originsDir + "/follow_notices.go",
 		originsDir + "/command_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},

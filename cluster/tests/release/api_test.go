@@ -223,8 +223,8 @@ var releasedPaths = strings.NewReplacer(
 	"cluster/crossnode/broadcast.", "cluster/internal/broadcast.",
 	"cluster/crossnode/clienthints.", "cluster/internal/hints.",
 	"cluster/crossnode/settings.", "cluster/internal/settings.",
-	"cluster/origin/freshness.", "cluster/internal/fresh.",
-	"cluster/origin/originkeys.", "cluster/internal/originkeys.",
+	"cluster/origin.", "cluster/internal/fresh.",
+	"cluster/origin.", "cluster/internal/originkeys.",
 	"cluster/backup/restore.", "cluster/netio/restorer.",
 )
 

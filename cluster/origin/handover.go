@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"slices"
@@ -17,10 +17,10 @@ const (
 	maxTokens   = 16 // tokens per recording; the oldest is dropped
 )
 
-// Part identifies an origin's keys in the hash slots [First, End).
-type Part struct{ Origin, First, End int }
+// SlotRange identifies an origin's keys in the hash slots [First, End).
+type SlotRange struct{ Origin, First, End int }
 
-func (p Part) covers(other Part) bool {
+func (p SlotRange) covers(other SlotRange) bool {
 	return p.Origin == other.Origin && p.First <= other.First && other.End <= p.End
 }
 
@@ -35,7 +35,7 @@ type Recordings struct{ all []*recording }
 // recording holds the keys of all notifications for a Part since its first Record call. Each call adds a token, which
 // identifies one handover attempt.
 type recording struct {
-	Part
+	SlotRange
 	tokens  []uint64
 	until   time.Duration
 	vouched bool
@@ -44,10 +44,10 @@ type recording struct {
 }
 
 // Record starts a recording for p, or extends the existing one.
-func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
-	i := slices.IndexFunc(s.all, func(r *recording) bool { return r.Part == p })
+func (s *Recordings) Record(p SlotRange, token uint64, now time.Duration) {
+	i := slices.IndexFunc(s.all, func(r *recording) bool { return r.SlotRange == p })
 	if i < 0 {
-		i, s.all = len(s.all), append(s.all, &recording{Part: p})
+		i, s.all = len(s.all), append(s.all, &recording{SlotRange: p})
 	}
 	r := s.all[i]
 	if len(r.tokens) == maxTokens {
@@ -57,9 +57,9 @@ func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
 }
 
 // Vouch records that p's leader has deleted all keys that changed before the Record call with token.
-func (s *Recordings) Vouch(p Part, token uint64) {
+func (s *Recordings) Vouch(p SlotRange, token uint64) {
 	for _, r := range s.all {
-		if r.Part == p && slices.Contains(r.tokens, token) {
+		if r.SlotRange == p && slices.Contains(r.tokens, token) {
 			r.vouched = true
 		}
 	}
@@ -68,7 +68,7 @@ func (s *Recordings) Vouch(p Part, token uint64) {
 // Changed records a changed key. It does not copy the key, so the caller must not modify it afterwards.
 func (s *Recordings) Changed(origin, slot int, key []byte) {
 	for _, r := range s.all {
-		if r.covers(Part{origin, slot, slot + 1}) {
+		if r.covers(SlotRange{origin, slot, slot + 1}) {
 			r.keys = append(r.keys, key)
 			r.bytes += len(key) + keyOverhead
 		}
@@ -88,7 +88,7 @@ func (s *Recordings) Expire(now time.Duration) {
 
 // Suspects returns p's keys that may be stale. After a split, they include the sibling shard's keys. If known is false,
 // any key may be stale.
-func (s *Recordings) Suspects(p Part) (keys [][]byte, known bool) {
+func (s *Recordings) Suspects(p SlotRange) (keys [][]byte, known bool) {
 	for _, r := range slices.Backward(s.all) {
 		if r.vouched && r.covers(p) {
 			return r.keys, true

@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ import (
 func TestCallersShareOnlyTheNextBarrier(t *testing.T) {
 	var queue BarrierQueue
 	for i := range 4 {
-		assert.Equal(t, i == 0, queue.Add(Caller{Until: time.Hour}, 0))
+		assert.Equal(t, i == 0, queue.Add(BarrierWaiter{Until: time.Hour}, 0))
 	}
 	for _, want := range []int{1, 3} {
 		served, begin := queue.End()
@@ -20,7 +20,7 @@ func TestCallersShareOnlyTheNextBarrier(t *testing.T) {
 		assert.Equal(t, want == 1, begin)
 	}
 	for now := range time.Duration(1000) {
-		queue.Add(Caller{Until: now + 3}, now)
+		queue.Add(BarrierWaiter{Until: now + 3}, now)
 	}
 	assert.Less(t, len(queue.next), 10, "callers pile up behind a barrier that hangs")
 }
@@ -55,7 +55,7 @@ func TestLagPurgesBeforeItsLimit(t *testing.T) {
 }
 
 func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
-	parent, child := Part{1, 0, 100}, Part{1, 50, 100}
+	parent, child := SlotRange{1, 0, 100}, SlotRange{1, 50, 100}
 	for name, tt := range map[string]struct {
 		between func(*Recordings)
 		known   bool
@@ -82,7 +82,7 @@ func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
 }
 
 func TestHalfOfASampleWasNoticed(t *testing.T) {
-	var s Sample
+	var s VerifySample
 	for _, key := range []string{"A", "A", "unfit", "B", "C"} {
 		s.Noticed([]byte(key))
 	}
@@ -97,11 +97,11 @@ func TestOnlyASteadyDifferenceIsWrong(t *testing.T) {
 		void           bool
 		want           Verdict
 	}{
-		{b, a, false, Wrong}, {a, a, false, Right},
-		{b, a, true, Undecided}, {b, b, false, Undecided}, {c, a, false, Undecided},
+		{b, a, false, VerdictWrong}, {a, a, false, VerdictRight},
+		{b, a, true, VerdictUndecided}, {b, b, false, VerdictUndecided}, {c, a, false, VerdictUndecided},
 	} {
-		check := Check{Cached: a}
-		require.Equal(t, Doubtful, check.Judge(b, a))
+		check := Verification{Cached: a}
+		require.Equal(t, VerdictDoubtful, check.Judge(b, a))
 		check.Void = tt.void
 		assert.Equal(t, tt.want, check.Judge(tt.loaded, tt.cached), tt)
 	}

@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"testing"
@@ -14,11 +14,11 @@ func TestAReasonRepeatsUntilItPauses(t *testing.T) {
 		period, idle time.Duration
 		want         int
 	}{
-		{Schema, 4, time.Second, 0, 0},
-		{Schema, 5, 5 * time.Minute, 9 * time.Minute, 1},
-		{Schema, 5, time.Second, 10 * time.Minute, 0},
-		{Schema, 50, time.Hour, 0, 0},
-		{Command, 50, time.Second, 0, 0},
+		{ReasonSchema, 4, time.Second, 0, 0},
+		{ReasonSchema, 5, 5 * time.Minute, 9 * time.Minute, 1},
+		{ReasonSchema, 5, time.Second, 10 * time.Minute, 0},
+		{ReasonSchema, 50, time.Hour, 0, 0},
+		{ReasonCommand, 50, time.Second, 0, 0},
 	} {
 		counts, now := new(Invalidations), time.Duration(0)
 		for range tt.times {

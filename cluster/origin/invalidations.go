@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import "time"
 
@@ -7,34 +7,35 @@ type Reason uint8
 
 // The reasons, which are described in the table below.
 const (
-	Connect Reason = iota
-	Schema
-	Unkeyed
-	Overflow
-	Lookup
-	Recursion
-	Spelling
-	Late
-	Failover
-	Command
+	ReasonConnect Reason = iota
+	ReasonSchema
+	ReasonUnkeyed
+	ReasonOverflow
+	ReasonLookup
+	ReasonRecursion
+	ReasonSpelling
+	ReasonLate
+	ReasonFailover
+	ReasonCommand
 
-	Reasons // the number of reasons
+	NumReasons // the number of reasons
 )
 
 // reasons holds the text shown to operators. A cause is only used in the finding (a diagnosed problem) about repeated
-// invalidations. Late and Failover have none because they have their own findings, and Command needs no finding.
-var reasons = [Reasons]struct{ name, cause string }{
-	Connect:  {"connect", "the connection that reports changes drops and reconnects"},
-	Schema:   {"schema", "a table's schema changes"},
-	Unkeyed:  {"unkeyed", "the database reports changes without their keys, as for TRUNCATE"},
-	Overflow: {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
-	Lookup: {"lookup", "a depends query fails, takes a second, or affects over 10,000 rows, or PostgreSQL may " +
+// invalidations. ReasonLate and ReasonFailover have none because they have their own findings, and ReasonCommand needs
+// no finding.
+var reasons = [NumReasons]struct{ name, cause string }{
+	ReasonConnect:  {"connect", "the connection that reports changes drops and reconnects"},
+	ReasonSchema:   {"schema", "a table's schema changes"},
+	ReasonUnkeyed:  {"unkeyed", "the database reports changes without their keys, as for TRUNCATE"},
+	ReasonOverflow: {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
+	ReasonLookup: {"lookup", "a depends query fails, takes a second, or affects over 10,000 rows, or PostgreSQL may " +
 		"misread its parameter with the current DateStyle or extra_float_digits"},
-	Recursion: {"recursion", "the rows of a recursive query keep changing during ORIGIN SYNC"},
-	Spelling:  {"spelling", "the keys that the collation treats as equal are too many, or unknown"},
-	Late:      {name: "lag"},
-	Failover:  {name: "failover"},
-	Command:   {name: "command"},
+	ReasonRecursion: {"recursion", "the rows of a recursive query keep changing during ORIGIN SYNC"},
+	ReasonSpelling:  {"spelling", "the keys that the collation treats as equal are too many, or unknown"},
+	ReasonLate:      {name: "lag"},
+	ReasonFailover:  {name: "failover"},
+	ReasonCommand:   {name: "command"},
 }
 
 // String returns the name of the reason in INFO and metrics.
@@ -54,8 +55,8 @@ const (
 // Invalidations shows an operator why an origin's hit rate is low. Each invalidation of all keys makes clients reload
 // them, so we count the reasons, and report a repeating one as a finding. The zero value is ready to use.
 type Invalidations struct {
-	Counts [Reasons]int64
-	times  [Reasons][repeats]time.Duration // most recent first
+	Counts [NumReasons]int64
+	times  [NumReasons][repeats]time.Duration // most recent first
 }
 
 // With returns a copy with one more invalidation.

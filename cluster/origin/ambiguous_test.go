@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ func TestSplitsBeginWithTheShortestStars(t *testing.T) {
 		{"p:*:*:x", "p:1:58:7:x", "[[1 58:7] [1:58 7]]"},
 		{"*:*-*", "a:b-c:d-e", "[[a b c:d-e] [a b-c:d e] [a:b-c d e]]"},
 	} {
-		assert.Equal(t, tt[2], fmt.Sprintf("%s", Splits(tt[0], []byte(tt[1]))))
+		assert.Equal(t, tt[2], fmt.Sprintf("%s", KeySplits(tt[0], []byte(tt[1]))))
 	}
-	assert.Len(t, Splits("*:*:*:*", []byte(strings.Repeat(":", 10_000))), maxSplits)
+	assert.Len(t, KeySplits("*:*:*:*", []byte(strings.Repeat(":", 10_000))), maxSplits)
 }

@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"bytes"
@@ -6,25 +6,25 @@ import (
 	"slices"
 )
 
-// maxRecent is the number of recently changed keys that a Sample keeps. Each new one replaces the oldest.
+// maxRecent is the number of recently changed keys that a VerifySample keeps. Each new one replaces the oldest.
 const maxRecent = 32
 
-// Sample chooses the keys to verify, for one origin and shard actor. It takes up to about half of them from the
+// VerifySample chooses the keys to verify, for one origin and shard actor. It takes up to about half of them from the
 // recently changed keys, because a race between a notification and a load is the most likely cause of a wrong value.
-type Sample struct {
+type VerifySample struct {
 	recent [maxRecent][]byte // ring buffer; an empty entry is free
 	next   int
 }
 
 // Noticed records a change notification for a cached key.
-func (s *Sample) Noticed(key []byte) {
+func (s *VerifySample) Noticed(key []byte) {
 	s.recent[s.next] = append(s.recent[s.next][:0], key...)
 	s.next = (s.next + 1) % maxRecent
 }
 
 // Choose returns copies of up to n distinct keys that satisfy fit. cached is a sample of the cached keys, which Choose
 // shuffles.
-func (s *Sample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte) bool) (keys [][]byte) {
+func (s *VerifySample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte) bool) (keys [][]byte) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	take := func(key []byte) bool {
 		ok := fit(key) && !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) })
@@ -49,9 +49,9 @@ func (s *Sample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte
 // Digest is a hash of a value. It is zero for a missing value.
 type Digest = [20]byte
 
-// Check compares one cached value with its origin. A single mismatch proves nothing, because a notification may be in
-// flight. So a barrier and a second load follow, and any notification or write for the key voids the check.
-type Check struct {
+// Verification compares one cached value with its origin. A single mismatch proves nothing, because a notification may
+// be in flight. So a barrier and a second load follow, and any notification or write for the key voids the check.
+type Verification struct {
 	Cached Digest // the cached value when the check began
 	Void   bool
 
@@ -59,30 +59,30 @@ type Check struct {
 	doubted bool
 }
 
-// Verdict is the result of a load for a Check.
+// Verdict is the result of a load for a Verification.
 type Verdict uint8
 
 // The verdicts.
 const (
-	Undecided Verdict = iota // the key changed during the check, or its query is not deterministic
-	Right
-	Doubtful // wait for a barrier, and load again
-	Wrong
+	VerdictUndecided Verdict = iota // the key changed during the check, or its query is not deterministic
+	VerdictRight
+	VerdictDoubtful // wait for a barrier, and load again
+	VerdictWrong
 )
 
 // Judge compares the digest of a loaded value with c.Cached. The argument cached is the digest of the value that is in
 // the cache now, which shows whether the key has changed during the check.
-func (c *Check) Judge(loaded, cached Digest) Verdict {
+func (c *Verification) Judge(loaded, cached Digest) Verdict {
 	switch {
 	case loaded == c.Cached:
-		return Right
+		return VerdictRight
 	case c.Void || cached != c.Cached:
-		return Undecided
+		return VerdictUndecided
 	case !c.doubted:
 		c.doubted, c.first = true, loaded
-		return Doubtful
+		return VerdictDoubtful
 	case loaded != c.first:
-		return Undecided
+		return VerdictUndecided
 	}
-	return Wrong
+	return VerdictWrong
 }

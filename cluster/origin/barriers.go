@@ -1,13 +1,11 @@
-package freshness
+package origin
 
 import (
 	"errors"
 	"time"
-
-	"duva/cluster/origin"
 )
 
-// Barriers is an origin.Origin that can tell when its follower has seen all changes up to a point in time. Such a wait
+// Barriers is an Origin that can tell when its follower has seen all changes up to a point in time. Such a wait
 // is called a barrier.
 //
 // Both methods return immediately, and are safe for concurrent use. They call done exactly once, from any goroutine,
@@ -32,23 +30,6 @@ var (
 // ErrTimeout is wrapped by the error for a load whose pipeline timed out, which may happen before the load's own
 // deadline.
 var ErrTimeout = errors.New("no answer")
-
-// Follower is a node's origin.Follower, extended with a reason for invalidating all keys.
-type Follower interface {
-	origin.Follower
-
-	// ChangedAll reports that any key of the origin may have changed. It scans the whole cache.
-	ChangedAll(why Reason, done func())
-}
-
-// ChangedAll tells a follower that any key of its origin may have changed.
-func ChangedAll(f origin.Follower, why Reason, done func()) {
-	if extended, ok := f.(Follower); ok {
-		extended.ChangedAll(why, done)
-		return
-	}
-	f.Began(done)
-}
 
 // Handover is a node's part in a planned change of a shard's leader. Its methods return immediately, and are safe for
 // concurrent use. done may run on any goroutine.

@@ -1,25 +1,25 @@
-// Package originkeys says how a key from an RDB file or another server relates to the origins. Such a key is an old
-// copy, not a client's write, so loading, restoring or importing it must not send it to its origin.
-package originkeys
+package origin
 
 import (
 	"slices"
 
-	"duva/cluster/origin"
 	"duva/config"
 )
 
 // Lines holds a server's origins, one per origin setting. It is immutable, and a nil *Lines has no origins.
+//
+// It says how a key from an RDB file or another server relates to the origins. Such a key is an old copy, not a
+// client's write, so loading, restoring or importing it must not send it to its origin.
 type Lines struct {
 	lines    []config.Origin
-	patterns []origin.Pattern
+	patterns []Pattern
 }
 
-// New returns the Lines for the origin settings.
-func New(lines []config.Origin) *Lines {
+// NewLines returns the Lines for the origin settings.
+func NewLines(lines []config.Origin) *Lines {
 	l := &Lines{lines: lines}
 	for _, line := range lines {
-		l.patterns = append(l.patterns, origin.NewPattern(line.Pattern))
+		l.patterns = append(l.patterns, NewPattern(line.Pattern))
 	}
 	return l
 }

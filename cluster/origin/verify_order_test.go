@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"testing"

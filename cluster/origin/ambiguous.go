@@ -1,4 +1,4 @@
-package freshness
+package origin
 
 import (
 	"bytes"
@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// maxSplits limits the results of Splits. It is enough for a key made of two timestamps and a number, separated by
+// maxSplits limits the results of KeySplits. It is enough for a key made of two timestamps and a number, separated by
 // colons.
 const maxSplits = 32
 
-// Splits returns the possible wildcard values for a key that matches pattern. There are several if a value contains the
-// separator between two wildcards. In the first result, every wildcard but the last is as short as possible.
-func Splits(pattern string, key []byte) (all [][][]byte) {
+// KeySplits returns the possible wildcard values for a key that matches pattern. There are several if a value contains
+// the separator between two wildcards. In the first result, every wildcard but the last is as short as possible.
+func KeySplits(pattern string, key []byte) (all [][][]byte) {
 	parts := strings.Split(pattern, "*")
 	last := len(parts) - 1
 	if last == 0 {

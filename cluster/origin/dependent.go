@@ -1,6 +1,4 @@
-package freshness
-
-import "duva/cluster/origin"
+package origin
 
 // Dependent is an origin that checks its depends options against its query.
 type Dependent interface {
@@ -10,7 +8,7 @@ type Dependent interface {
 }
 
 // Dependencies calls o.Dependencies if o is a Dependent.
-func Dependencies(o origin.Origin) (derived, warning string) {
+func Dependencies(o Origin) (derived, warning string) {
 	if d, ok := o.(Dependent); ok {
 		return d.Dependencies()
 	}
@@ -18,7 +16,7 @@ func Dependencies(o origin.Origin) (derived, warning string) {
 }
 
 // ListDependencies returns the text that ORIGIN LIST appends to an origin's line.
-func ListDependencies(o origin.Origin) (text string) {
+func ListDependencies(o Origin) (text string) {
 	derived, warning := Dependencies(o)
 	if derived != "" {
 		text += "  " + derived
