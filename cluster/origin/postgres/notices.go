@@ -15,7 +15,6 @@ import (
 	"duva/cluster/origin/driver"
 	"duva/cluster/origin/driver/changes"
 	"duva/cluster/origin/postgres/catalog"
-	"duva/cluster/origin/postgres/pgtrigger"
 	"duva/cluster/origin/postgres/pgwire"
 	"duva/cluster/origin/postgres/querytree"
 )
@@ -45,7 +44,7 @@ type noticeSource struct {
 	answers  net.Conn // pipe to the monitor
 	origins  []*driver.Origin
 	patterns []origin.Pattern // one per origin
-	parts    map[string]bool  // partitions seen on pgtrigger.PartChannel
+	parts    map[string]bool  // partitions seen on pgwire.PartChannel
 	enclosed bool             // between "(" and ")" on originChannel
 	stamps   changes.Stamps
 }
@@ -69,7 +68,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	}
 	for _, sql := range []string{
 		monitorSettings, "LISTEN " + originChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
-		"LISTEN " + pgtrigger.Channel, "LISTEN " + pgtrigger.PartChannel,
+		"LISTEN " + pgwire.WatchChannel, "LISTEN " + pgwire.PartChannel,
 	} {
 		if err := c.run(pgwire.Run(sql), time.Now().Add(outbound.ConnectTime)); err != nil {
 			return err
@@ -151,9 +150,9 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 				commit.Doubt = true
 			}
 		}
-	case pgtrigger.PartChannel:
+	case pgwire.PartChannel:
 		commit.Doubt = s.addPart(string(text)) || commit.Doubt
-	case pgtrigger.Channel:
+	case pgwire.WatchChannel:
 		commit.Stamp = s.stamps.Next()
 		s.watchers.Load().add(commit, text)
 	case pgwire.Channel:

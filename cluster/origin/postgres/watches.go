@@ -10,13 +10,13 @@ import (
 	"duva/cluster/origin/driver/autodepends"
 	"duva/cluster/origin/driver/changes"
 	"duva/cluster/origin/postgres/catalog"
-	"duva/cluster/origin/postgres/pgtrigger"
+	"duva/cluster/origin/postgres/pgwire"
 	"duva/config"
 )
 
 // watchOf describes the trigger for a dependency.
-func watchOf(o *driver.Origin, d config.Dependency) pgtrigger.Watch {
-	return pgtrigger.Watch{Pattern: o.Settings.Pattern, Table: d.Table, Columns: d.Columns}
+func watchOf(o *driver.Origin, d config.Dependency) pgwire.Watch {
+	return pgwire.Watch{Pattern: o.Settings.Pattern, Table: d.Table, Columns: d.Columns}
 }
 
 // watchSQL returns the SQL that creates the triggers for o's dependencies.
@@ -25,7 +25,7 @@ func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
 	if err = cmp.Or(err, catalog.CheckDependencies(tables)); err != nil {
 		return "", err
 	}
-	settings, err := m.text(pgtrigger.SettingsQuery)
+	settings, err := m.text(pgwire.SettingsQuery)
 	if err != nil {
 		return "", err
 	}
@@ -49,7 +49,7 @@ func (m *monitor) checkWatches(o *driver.Origin) error {
 	}
 	for i, t := range tables {
 		trigger := watchOf(o, m.followed(o)[i]).Name()
-		part, err := m.text(pgtrigger.LackingQuery, t.Name, trigger, strconv.FormatBool(t.HasFormats()))
+		part, err := m.text(pgwire.MissingTriggerQuery, t.Name, trigger, strconv.FormatBool(t.HasFormats()))
 		if err != nil || part != "" {
 			return cmp.Or(err, fmt.Errorf("the table %s has no trigger for this line: see ORIGIN SQL", part))
 		}
@@ -69,7 +69,7 @@ func (m *monitor) fitTriggers(o *driver.Origin) error {
 	fitted.Depends = slices.Clone(fitted.Depends)
 	for i, exact := range d.exact.Depends {
 		for _, choice := range []config.Dependency{exact, {Table: exact.Table}} {
-			lacking, err := m.text(pgtrigger.LackingQuery, choice.Table, watchOf(o, choice).Name(), "false")
+			lacking, err := m.text(pgwire.MissingTriggerQuery, choice.Table, watchOf(o, choice).Name(), "false")
 			if err != nil {
 				return err
 			}
@@ -105,9 +105,9 @@ func newWatchers(origins []*driver.Origin, version uint64) *watchers {
 	return w
 }
 
-// add adds the changes in a pgtrigger.Channel notification to commit.
+// add adds the changes in a pgwire.WatchChannel notification to commit.
 func (w *watchers) add(commit *changes.Commit, notice []byte) {
-	name, values := pgtrigger.ParseNotice(notice)
+	name, values := pgwire.ParseWatchNotice(notice)
 	for _, change := range w.triggers[name] {
 		if w.derived.Has(change.Origin) {
 			commit.Version = cmp.Or(commit.Version, w.version)

@@ -22,6 +22,14 @@
 // A write to a table has a statement for its form: the columns that it gives, and those that it changes. Each value is a parameter
 // with the type of its column, so the server reads the same text that it has written for a load.
 //
+// # Triggers
+//
+// The package also generates the triggers that make tables report their changes with NOTIFY.
+//
+// [Trigger] is the template that they all share. A [Watch] is the trigger for one depends option. Its notifications
+// carry column values rather than keys, because the query that finds the keys must run after the commit. Inside the
+// transaction, it would miss concurrent transactions' rows and slow the application down.
+//
 // # Poolers
 //
 // A pooler may run each transaction in another session, in which a name stands for the statement of another client. With

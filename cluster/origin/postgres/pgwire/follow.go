@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strings"
-
-	"duva/cluster/origin/postgres/pgtrigger"
 )
 
 // Channel is the channel of LISTEN on which a database reports changes. The text of a notice is a key, or "" if any key may have
@@ -20,11 +18,11 @@ func Triggers(s *Statements, pattern string) string {
 	}
 	parts := strings.Split(pattern, "*")
 	key := func(row string) string {
-		text := pgtrigger.Literal(parts[0])
+		text := Literal(parts[0])
 		for i, c := range s.table.key {
 			text += " || (" + row + ")." + c.name + "::text"
 			if part := parts[i+1]; part != "" {
-				text += " || " + pgtrigger.Literal(part)
+				text += " || " + Literal(part)
 			}
 		}
 		return text
@@ -32,8 +30,8 @@ func Triggers(s *Statements, pattern string) string {
 	// A notice has less than 8,000 bytes. Without a key it concerns all.
 	row := fmt.Sprintf("pg_notify('%s', CASE WHEN octet_length(k) < 8000 THEN k ELSE '' END) "+
 		"FROM (SELECT %s UNION SELECT %s) r (k) WHERE k IS NOT NULL", Channel, key("NEW"), key("OLD"))
-	return pgtrigger.Trigger{
-		Name: pgtrigger.Name(pattern), Table: s.table.path, Settings: s.table.settings,
+	return Trigger{
+		Name: TriggerName(pattern), Table: s.table.path, Settings: s.table.settings,
 		Row: row, All: notifyAll(pattern),
 	}.SQL()
 }
@@ -46,4 +44,4 @@ func notifyAll(pattern string) string {
 		Channel, crc32.ChecksumIEEE([]byte(pattern)))
 }
 
-func quoteName(name string) string { return pgtrigger.Identifier(name) }
+func quoteName(name string) string { return Identifier(name) }

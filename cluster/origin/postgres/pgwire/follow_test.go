@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"duva/cluster/origin/postgres/pgtrigger"
 )
 
 func TestTriggersHaveDifferentNames(t *testing.T) {
@@ -14,7 +12,7 @@ func TestTriggersHaveDifferentNames(t *testing.T) {
 	long := strings.Repeat("é", 30)
 	seen := map[string]bool{}
 	for _, pattern := range []string{"user:*", "user:*:*", long + "a:*", long + "b:*", long + long + "a:*"} {
-		name := pgtrigger.Name(pattern)
+		name := TriggerName(pattern)
 		assert.False(t, seen[name], name)
 		assert.LessOrEqual(t, len("all "+name), longest)
 		seen[name] = true

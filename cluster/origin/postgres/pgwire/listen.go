@@ -3,8 +3,6 @@ package pgwire
 import (
 	"bytes"
 	"fmt"
-
-	"duva/cluster/origin/postgres/pgtrigger"
 )
 
 // inspection is a query about table $1 and its triggers named $2. It returns these columns:
@@ -15,7 +13,7 @@ import (
 //   - a table whose trigger is not ENABLE ALWAYS
 //   - whether the trigger differs from this session in one of the settings $3, which affect how keys are spelled
 //   - whether the trigger builds keys from other columns than the primary key
-var inspection = pgtrigger.Tree("to_regclass($1::text)") + `
+var inspection = TableTree("to_regclass($1::text)") + `
 SELECT hashtextextended(string_agg(concat_ws(' ', c.oid, c.relfilenode, g.oid, g.xmin, ` + layoutOf("c.oid") + `), ',' ORDER BY c.oid), 0),
 min(c.oid::regclass::text) FILTER (WHERE g.oid IS NULL OR g.tgenabled IN ('D', 'R')),
 min(c.oid::regclass::text) FILTER (WHERE g.tgenabled = 'O'),
@@ -51,7 +49,7 @@ func NewListen(s *Statements, pattern string) *Listen {
 	if s.own {
 		return &Listen{}
 	}
-	l := &Listen{table: s.source.Table, trigger: pgtrigger.Name(pattern)}
+	l := &Listen{table: s.source.Table, trigger: TriggerName(pattern)}
 	var names [][]byte
 	for _, f := range s.table.key {
 		for _, name := range settingsOfOutput[f.output] {

@@ -8,7 +8,6 @@ import (
 
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver/sqlrows"
-	"duva/cluster/origin/postgres/pgtrigger"
 )
 
 // table has the columns of a table, as the catalogue describes them.
@@ -52,7 +51,7 @@ func layoutOf(table string) string {
 // tableColumns returns the columns of a table, those of the primary key first. Its parameter is a name as in SQL, so it cannot
 // contain anything else.
 var tableColumns = `SELECT c.oid::regclass, format('%s.%I', c.relnamespace::regnamespace, c.relname), ` + layoutOf("$1::text::regclass") + `,
-(` + pgtrigger.SettingsQuery + `),
+(` + SettingsQuery + `),
 a.attname, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), y.typoutput, k.place IS NOT NULL, a.attnotnull OR y.typnotnull,
 a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> '', c.relhasrules,
 coalesce((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum AND a.attgenerated = ''),

@@ -1,4 +1,4 @@
-package pgtrigger
+package pgwire
 
 import (
 	"strings"
@@ -8,11 +8,11 @@ import (
 )
 
 func TestANoticeKeepsNullAndEmptyApart(t *testing.T) {
-	name, values := ParseNotice([]byte(`["duva a", "x\"\n", null, ""]`))
+	name, values := ParseWatchNotice([]byte(`["duva a", "x\"\n", null, ""]`))
 	assert.Equal(t, "duva a", name)
 	assert.Equal(t, [][]byte{[]byte("x\"\n"), nil, {}}, values)
 	for _, foreign := range []string{"", "user:1", "[]", "[null]", `["duva a", 1]`} {
-		name, _ = ParseNotice([]byte(foreign))
+		name, _ = ParseWatchNotice([]byte(foreign))
 		assert.Empty(t, name, foreign)
 	}
 }

@@ -1,4 +1,4 @@
-package pgtrigger
+package pgwire
 
 import (
 	"encoding/json"
@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Channel carries the notifications of all Watches. Each is a JSON array of the trigger's name and one row's columns,
-// as strings or null. A notification without columns means that any row may have changed.
+// WatchChannel carries the notifications of all Watches. Each is a JSON array of the trigger's name and one row's
+// columns, as strings or null. A notification without columns means that any row may have changed.
 //
 //	["duva cast:* part(film)", "42"]
-const Channel = "duva_row"
+const WatchChannel = "duva_row"
 
 // Watch describes the columns of a table that the origin with Pattern needs.
 type Watch struct {
@@ -21,7 +21,7 @@ type Watch struct {
 // Name returns the trigger's name. It includes the columns, so that nodes with different settings during a rolling
 // restart don't misread each other's notifications.
 func (w Watch) Name() string {
-	return Name(w.Pattern + " " + w.Table + "(" + strings.Join(w.Columns, ",") + ")")
+	return TriggerName(w.Pattern + " " + w.Table + "(" + strings.Join(w.Columns, ",") + ")")
 }
 
 // Trigger returns the trigger for the table at path. PostgreSQL rejects a notification of 8,000 bytes or more, in which
@@ -32,7 +32,7 @@ func (w Watch) Trigger(path, settings string) Trigger {
 		for _, column := range columns {
 			array += ", (" + row + ")." + Identifier(column) + "::text"
 		}
-		return fmt.Sprintf("pg_notify('%s', json_build_array(%s)::text)", Channel, array)
+		return fmt.Sprintf("pg_notify('%s', json_build_array(%s)::text)", WatchChannel, array)
 	}
 	return Trigger{
 		Name: w.Name(), Table: path, Settings: settings, All: notify("", nil),
@@ -41,17 +41,18 @@ func (w Watch) Trigger(path, settings string) Trigger {
 	}
 }
 
-// LackingQuery returns the name of table $1, or of a partition or child of it, on which trigger $2 is missing or not
-// ENABLE ALWAYS. It returns NULL if there is none. If $3 is true, the trigger must also format values as this session
-// does.
-var LackingQuery = Tree("to_regclass($1::text)") + `
+// MissingTriggerQuery returns the name of table $1, or of a partition or child of it, on which trigger $2 is missing or
+// not ENABLE ALWAYS. It returns NULL if there is none. If $3 is true, the trigger must also format values as this
+// session does.
+var MissingTriggerQuery = TableTree("to_regclass($1::text)") + `
 SELECT min(tree.oid::regclass::text) FROM tree WHERE NOT EXISTS (
 	SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
 	WHERE tgrelid = tree.oid AND tgname = $2::text::name AND tgenabled = 'A'
-	AND (NOT $3::bool OR proconfig @> ARRAY(SELECT s || '=' || current_setting(s) FROM ` + formats + `)))`
+	AND (NOT $3::bool OR proconfig @> ARRAY(SELECT s || '=' || current_setting(s) FROM ` + formatSettings + `)))`
 
-// ParseNotice decodes a notification on Channel, with nil for NULL. If text is malformed, it returns an empty name.
-func ParseNotice(text []byte) (name string, values [][]byte) {
+// ParseWatchNotice decodes a notification on WatchChannel, with nil for NULL. If text is malformed, it returns an empty
+// name.
+func ParseWatchNotice(text []byte) (name string, values [][]byte) {
 	var array []*string
 	if json.Unmarshal(text, &array) != nil || len(array) == 0 || array[0] == nil {
 		return "", nil

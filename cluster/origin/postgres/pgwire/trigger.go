@@ -1,9 +1,4 @@
-// Package pgtrigger generates the triggers that make PostgreSQL tables report their changes with NOTIFY.
-//
-// [Trigger] is the template that they all share. A [Watch] is the trigger for one depends option. Its notifications
-// carry column values rather than keys, because the query that finds the keys must run after the commit. Inside the
-// transaction, it would miss concurrent transactions' rows and slow the application down.
-package pgtrigger
+package pgwire
 
 import (
 	"fmt"
@@ -11,10 +6,10 @@ import (
 	"strings"
 )
 
-const formats = "unnest('{TimeZone,DateStyle,IntervalStyle,bytea_output,extra_float_digits}'::text[]) s"
+const formatSettings = "unnest('{TimeZone,DateStyle,IntervalStyle,bytea_output,extra_float_digits}'::text[]) s"
 
 // SettingsQuery returns Trigger.Settings for its session.
-const SettingsQuery = "SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM " + formats
+const SettingsQuery = "SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM " + formatSettings
 
 // PartChannel carries a partition's OID before the changes to its rows, once per transaction. Without it, a partition
 // could be created, filled and detached between two of Duva's schema checks, and its rows would stay cached.
@@ -22,7 +17,7 @@ const PartChannel = "duva_part"
 
 // Trigger is a function that runs after each change of a table.
 type Trigger struct {
-	Name     string // as returned by the function Name
+	Name     string // as returned by TriggerName
 	Table    string // as in SQL
 	Settings string // SET clauses that make keys come out the same in every session
 
@@ -70,19 +65,19 @@ BEGIN
 	END LOOP;
 END$duva$;
 COMMIT;
-`, Identifier(t.Name), t.Settings, t.All, t.Row, Literal(t.Name), Tree(Literal(t.Table)+"::regclass"),
+`, Identifier(t.Name), t.Settings, t.All, t.Row, Literal(t.Name), TableTree(Literal(t.Table)+"::regclass"),
 		Literal(t.Table), PartChannel)
 }
 
-// Tree returns a WITH clause that defines the CTE "tree": the given table, its partitions, and all tables that inherit
-// from it.
-func Tree(table string) string {
+// TableTree returns a WITH clause that defines the CTE "tree": the given table, its partitions, and all tables that
+// inherit from it.
+func TableTree(table string) string {
 	return "WITH RECURSIVE tree (oid, depth) AS (SELECT " + table + "::oid, 0 " +
 		"UNION SELECT inhrelid, depth + 1 FROM pg_inherits JOIN tree ON inhparent = oid)"
 }
 
-// Name returns a trigger name for subject that is short enough for PostgreSQL not to truncate it.
-func Name(subject string) string {
+// TriggerName returns a trigger name for subject that is short enough for PostgreSQL not to truncate it.
+func TriggerName(subject string) string {
 	const maxLen = 50
 	name := "duva " + subject
 	if len(name) <= maxLen {
