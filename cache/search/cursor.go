@@ -93,9 +93,9 @@ func (c *Cursor) replyRow(r *resp.Reply, row *aggregate.Row) {
 			r.Null()
 		case aggregate.List:
 			r.Array(int(v.Number))
-			d := decoder{rest: v.Text}
+			d := decoder{Rest: v.Text}
 			for range int(v.Number) {
-				r.Bulk(d.bytes())
+				r.Bulk(d.Prefixed())
 			}
 		default:
 			r.Bulk(v.Text)
@@ -108,8 +108,8 @@ func (c *Cursor) eachValue(row *aggregate.Row, visit func(name string, v aggrega
 	for _, h := range c.names {
 		switch v := row.Values[h.shown]; {
 		case h.whole:
-			for d := (decoder{rest: v.Text}); len(d.rest) > 0; {
-				name, value := string(d.bytes()), d.bytes()
+			for d := (decoder{Rest: v.Text}); len(d.Rest) > 0; {
+				name, value := string(d.Prefixed()), d.Prefixed()
 				if !slices.ContainsFunc(c.names, func(h heading) bool { return h.name == name && !h.whole }) {
 					visit(name, aggregate.TextOf(value))
 				}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+
+	"duva/persist/binreader"
 )
 
 // A partial result is sent between nodes in the following format. Integers are varints, and strings are
@@ -57,77 +59,55 @@ func (s *Search) Merge(partial []byte) { s.adopt(bytes.Clone(partial)) }
 
 // adopt is like Merge, but retains partial, which must not be modified afterwards.
 func (s *Search) adopt(partial []byte) {
-	d := decoder{rest: partial}
-	if d.number(math.MaxUint8) != partialFormat {
+	d := decoder{Rest: partial}
+	if d.UpTo(math.MaxUint8) != partialFormat {
 		s.Fail(errDamaged)
 		return
 	}
 	const limit = 1 << 48 // small enough that sums do not overflow
 	part := result{
-		err:        Error(d.bytes()),
-		total:      int(d.number(limit)),
-		indexBytes: int(d.number(limit)),
-		failed:     int(d.number(limit)),
+		err:        Error(d.Prefixed()),
+		total:      int(d.UpTo(limit)),
+		indexBytes: int(d.UpTo(limit)),
+		failed:     int(d.UpTo(limit)),
 	}
-	part.failure = failure{string(d.bytes()), string(d.bytes())}
-	n := int(d.number(uint64(min(s.q.keep(), len(partial)))))
-	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.damaged; {
+	part.failure = failure{string(d.Prefixed()), string(d.Prefixed())}
+	n := int(d.UpTo(uint64(min(s.q.keep(), len(partial)))))
+	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.Bad; {
 		part.hits = append(part.hits, d.hit(s.q.tabular))
 	}
 	for i := range part.hits {
 		part.hits[i].score = d.float()
 	}
 	for i := 0; i < len(s.result.counts) && part.err == ""; i++ {
-		part.counts = append(part.counts, int(d.number(limit)))
+		part.counts = append(part.counts, int(d.UpTo(limit)))
 	}
-	rows := d.bytes()
+	rows := d.Prefixed()
 	if len(rows) > 0 {
 		part.rows = [][]byte{rows}
 	}
-	if d.damaged || len(d.rest) > 0 {
+	if !d.Done() {
 		s.Fail(errDamaged)
 	}
 	s.add(&part)
 }
 
-// decoder reads untrusted bytes. A failed read sets damaged, which is never cleared, so one check at the end is enough.
-type decoder struct {
-	rest    []byte
-	damaged bool
-}
-
-func (d *decoder) number(limit uint64) uint64 {
-	n, size := binary.Uvarint(d.rest)
-	if size <= 0 || n > limit {
-		d.rest, d.damaged = nil, true
-		return 0
-	}
-	d.rest = d.rest[size:]
-	return n
-}
-
-func (d *decoder) take(n uint64) (b []byte) {
-	if n > uint64(len(d.rest)) {
-		d.rest, d.damaged = nil, true
-		return nil
-	}
-	b, d.rest = d.rest[:n], d.rest[n:]
-	return b
-}
-
-func (d *decoder) bytes() []byte { return d.take(d.number(math.MaxUint64)) }
+// decoder reads untrusted bytes. A failed read sets Bad, which is never cleared, so one check at the end is enough.
+type decoder struct{ binreader.Cursor }
 
 // hit reads one hit. If tabular is set, the content consists of cells (see rows.go), which table.fill validates later.
 func (d *decoder) hit(tabular bool) hit {
 	h := hit{
-		key: d.bytes(), distance: math.Float32frombits(uint32(d.number(math.MaxUint32))),
-		sortable: d.number(1) == 1, number: d.number(math.MaxUint64), text: d.bytes(), content: d.bytes(),
+		key: d.Prefixed(), distance: math.Float32frombits(uint32(d.UpTo(math.MaxUint32))),
+		sortable: d.UpTo(1) == 1, number: d.Uvarint(), text: d.Prefixed(), content: d.Prefixed(),
 	}
-	content := decoder{rest: h.content}
-	for ; len(content.rest) > 0 && !tabular; h.values++ {
-		content.bytes()
-		content.take(max(content.number(math.MaxUint64), 1) - 1)
+	content := decoder{Rest: h.content}
+	for ; len(content.Rest) > 0 && !tabular; h.values++ {
+		content.Prefixed()
+		content.Take(max(content.Uvarint(), 1) - 1)
 	}
-	d.damaged = d.damaged || content.damaged
+	if content.Bad {
+		d.Fail()
+	}
 	return h
 }

@@ -110,9 +110,9 @@ func (s *Search) beginSurvey() {
 
 // join prepares s to run a round, and reports whether the round is valid for c.
 func (s *Search) join(c *command, round Round) bool {
-	d := decoder{rest: round}
-	s.q = c.requests[d.number(uint64(len(c.requests)-1))]
-	if d.number(1) == 1 {
+	d := decoder{Rest: round}
+	s.q = c.requests[d.UpTo(uint64(len(c.requests)-1))]
+	if d.UpTo(1) == 1 {
 		s.beginSurvey()
 	} else {
 		s.statistics = statistics{d.float(), make([]float64, len(s.q.scored))}
@@ -120,7 +120,7 @@ func (s *Search) join(c *command, round Round) bool {
 			s.statistics.idf[i] = d.float()
 		}
 	}
-	return !d.damaged && len(d.rest) == 0
+	return d.Done()
 }
 
 // Round returns the current round. The bytes are immutable, so other goroutines may read them.

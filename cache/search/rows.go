@@ -152,18 +152,18 @@ func (s *Search) addRows(chunks [][]byte) {
 // nextRow removes the next streamed row from the result, and reports whether there was one.
 func (s *Search) nextRow(h *hit) bool {
 	for r := &s.result; len(r.rows) > 0; {
-		d := decoder{rest: r.rows[0]}
-		valid := d.number(1) == 1
-		h.key = d.bytes()
+		d := decoder{Rest: r.rows[0]}
+		valid := d.UpTo(1) == 1
+		h.key = d.Prefixed()
 		if s.q.withScores {
 			h.score = d.float()
 		}
-		h.content = d.bytes()
-		r.rows[0] = d.rest
-		if len(d.rest) == 0 {
+		h.content = d.Prefixed()
+		r.rows[0] = d.Rest
+		if len(d.Rest) == 0 {
 			r.rows = r.rows[1:]
 		}
-		if d.damaged {
+		if d.Bad {
 			s.Fail(errDamaged)
 		} else if valid {
 			return true
@@ -250,11 +250,11 @@ func kindOf(text []byte, numeric bool) (kind aggregate.Kind, number float64) {
 
 // cell decodes the next cell into v, which must be Missing.
 func (d *decoder) cell(v *aggregate.Value) {
-	v.Kind = aggregate.Kind(d.number(uint64(aggregate.List)))
+	v.Kind = aggregate.Kind(d.UpTo(uint64(aggregate.List)))
 	if v.Kind == aggregate.Number {
 		v.Number = d.float()
 	}
-	text := d.bytes()
+	text := d.Prefixed()
 	if len(text) > 0 {
 		v.Text = text
 	}
@@ -265,7 +265,7 @@ func appendFloat(dst []byte, f float64) []byte {
 }
 
 func (d *decoder) float() float64 {
-	b := d.take(8)
+	b := d.Take(8)
 	if b == nil {
 		return 0
 	}

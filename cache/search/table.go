@@ -172,7 +172,7 @@ func (t *table) fill(r *aggregate.Row, h *hit) bool {
 	key, score := &r.Values[keyColumn], &r.Values[scoreColumn]
 	key.Kind, key.Text = aggregate.Text, h.key
 	score.Kind, score.Number = aggregate.Number, h.score
-	d := decoder{rest: h.content}
+	d := decoder{Rest: h.content}
 	for _, column := range t.inputs {
 		d.cell(&r.Values[column])
 	}
@@ -183,5 +183,5 @@ func (t *table) fill(r *aggregate.Row, h *hit) bool {
 			v.Text = appendLower(make([]byte, 0, len(v.Text)), v.Text)
 		}
 	}
-	return !d.damaged && len(d.rest) == 0
+	return d.Done()
 }

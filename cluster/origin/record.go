@@ -114,17 +114,17 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 	r.Rest = record[1:]
 	u := &Owed{Number: r.Uvarint(), At: int64(r.Uvarint()), Effect: Effect{Deadline: int64(r.Uvarint())},
 		Joined: flags&flagJoined != 0}
-	u.Reason = string(r.text())
+	u.Reason = string(r.Prefixed())
 	u.Delete, u.Keep = flags&flagDelete != 0, flags&flagKeep != 0
-	u.Name = r.text()
+	u.Name = r.Prefixed()
 	if flags&flagDump != 0 {
-		u.Dump = r.text()
+		u.Dump = r.Prefixed()
 	}
 	if u.Partial = flags&flagPartial != 0; u.Partial {
 		u.Changed = r.texts()
 	}
 	if flags&flagFields == 0 {
-		if u.Value = r.text(); len(u.Value) == 0 && (u.Delete || u.Dump != nil) {
+		if u.Value = r.Prefixed(); len(u.Value) == 0 && (u.Delete || u.Dump != nil) {
 			u.Value = nil
 		}
 	} else {
@@ -150,8 +150,6 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 // recordReader reads a record.
 type recordReader struct{ binreader.Cursor }
 
-func (r *recordReader) text() []byte { return r.Take(r.Uvarint()) }
-
 func (r *recordReader) texts() [][]byte {
 	n := r.Uvarint()
 	if n > uint64(len(r.Rest)) {
@@ -160,7 +158,7 @@ func (r *recordReader) texts() [][]byte {
 	}
 	all := make([][]byte, n)
 	for i := range all {
-		all[i] = r.text()
+		all[i] = r.Prefixed()
 	}
 	return all
 }

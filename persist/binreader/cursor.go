@@ -5,6 +5,7 @@ package binreader
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 )
 
 // Cursor is a position in a message. The slices that it returns alias the message.
@@ -44,15 +45,24 @@ func (c *Cursor) Terminated() []byte {
 }
 
 // Uvarint reads a number written by binary.AppendUvarint.
-func (c *Cursor) Uvarint() uint64 {
+func (c *Cursor) Uvarint() uint64 { return c.UpTo(math.MaxUint64) }
+
+// UpTo is like Uvarint, but fails if the number exceeds limit.
+func (c *Cursor) UpTo(limit uint64) uint64 {
 	n, size := binary.Uvarint(c.Rest)
-	if size <= 0 {
+	if size <= 0 || n > limit {
 		c.Fail()
 		return 0
 	}
 	c.Rest = c.Rest[size:]
 	return n
 }
+
+// Int is like UpTo, for a limit that is a nonnegative int.
+func (c *Cursor) Int(limit int) int { return int(c.UpTo(uint64(limit))) }
+
+// Prefixed reads a Uvarint, and then that many bytes.
+func (c *Cursor) Prefixed() []byte { return c.Take(c.Uvarint()) }
 
 // Packed reads a MySQL length-encoded integer. The first byte is either the value, or says that 2, 3 or 8 bytes follow.
 func (c *Cursor) Packed() uint64 {

@@ -16,6 +16,8 @@ func TestAFieldIsReadWholeOrFails(t *testing.T) {
 		{"\x01\x02\x03", func(c *Cursor) uint64 { return c.Big(3) }, 0x010203},
 		{"abc\x00", func(c *Cursor) uint64 { return uint64(len(c.Terminated())) }, 3},
 		{"\x81\x01", (*Cursor).Uvarint, 129},
+		{"\x81\x01", func(c *Cursor) uint64 { return c.UpTo(129) }, 129},
+		{"\x02ab", func(c *Cursor) uint64 { return uint64(len(c.Prefixed())) }, 2},
 		{"\xfa", (*Cursor).Packed, 250},
 		{"\xfc\x01\x02", (*Cursor).Packed, 0x0201},
 		{"\xfd\x01\x02\x03", (*Cursor).Packed, 0x030201},
@@ -34,6 +36,13 @@ func TestAFieldIsReadWholeOrFails(t *testing.T) {
 			assert.False(t, c.Done())
 		}
 	}
+}
+
+func TestANumberAboveItsLimitFails(t *testing.T) {
+	c := At([]byte{7, 8, 1})
+	assert.Equal(t, 7, c.Int(7))
+	assert.Zero(t, c.Int(7))
+	assert.True(t, c.Bad)
 }
 
 func TestAppendingToAFieldKeepsTheNextOne(t *testing.T) {

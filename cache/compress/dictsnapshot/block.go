@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"duva/cache/compress/dictcodec"
+	"duva/persist/binreader"
 	"duva/persist/rdb"
 )
 
@@ -84,18 +85,18 @@ func (w *Writer) Block(b *Block) []byte {
 
 // Block parses the value of an item of type rdb.TypeBlock. The body aliases value.
 func (r *Reader) Block(value []byte) (b Block, err error) {
-	var in input
-	if b.Dictionaries, in.rest, err = r.Head(nil, value); err != nil {
+	var in binreader.Cursor
+	if b.Dictionaries, in.Rest, err = r.Head(nil, value); err != nil {
 		return Block{}, err
 	}
-	if version := in.number(math.MaxInt); version != BlockVersion {
+	if version := in.Int(math.MaxInt); version != BlockVersion {
 		return Block{}, fmt.Errorf("its format has version %d, and this release reads version %d", version, BlockVersion)
 	}
-	b.Kind, b.Shards = BlockKind(in.number(math.MaxUint8)), in.number(math.MaxInt32)
-	b.Shard, b.Policy = in.number(max(0, b.Shards-1)), in.number(math.MaxInt32)
-	b.Count = in.number(len(in.rest))
-	b.Body = in.rest
-	if in.failed || len(b.Dictionaries) > maxDictionaries || b.Kind != Records && b.Count > 0 {
+	b.Kind, b.Shards = BlockKind(in.Int(math.MaxUint8)), in.Int(math.MaxInt32)
+	b.Shard, b.Policy = in.Int(max(0, b.Shards-1)), in.Int(math.MaxInt32)
+	b.Count = in.Int(len(in.Rest))
+	b.Body = in.Rest
+	if in.Bad || len(b.Dictionaries) > maxDictionaries || b.Kind != Records && b.Count > 0 {
 		return Block{}, errLength
 	}
 	return b, nil

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"duva/cache/compress/dictcodec"
+	"duva/persist/binreader"
 )
 
 // Form says how to interpret a value's pieces.
@@ -78,16 +79,16 @@ type Body struct {
 	Form Form
 	Rank int
 
-	in           input
+	in           binreader.Cursor
 	dictionaries []*dictcodec.Dictionary
 }
 
 // OpenBody starts reading a body that has one piece for each element of dictionaries.
 func OpenBody(b []byte, dictionaries []*dictcodec.Dictionary) (Body, error) {
-	body := Body{in: input{rest: b}, dictionaries: dictionaries}
-	body.Form = Form(body.in.number(int(EditedString)))
-	body.Rank = body.in.number(math.MaxInt)
-	if body.in.failed {
+	body := Body{in: binreader.At(b), dictionaries: dictionaries}
+	body.Form = Form(body.in.Int(int(EditedString)))
+	body.Rank = body.in.Int(math.MaxInt)
+	if body.in.Bad {
 		return Body{}, errors.New("the form or the rank is out of range")
 	}
 	isSingle := len(dictionaries) == 1 && body.Rank == 0
@@ -103,7 +104,7 @@ func (b *Body) More() bool { return len(b.dictionaries) > 0 }
 // Next returns the next piece. A compressed piece is validated, so it is guaranteed to decode.
 func (b *Body) Next() (Piece, error) {
 	p := b.next()
-	if b.in.failed || p.RawLength == 0 || !b.More() && len(b.in.rest) > 0 {
+	if b.in.Bad || p.RawLength == 0 || !b.More() && len(b.in.Rest) > 0 {
 		return Piece{}, errLength
 	}
 	if !p.Compressed {
@@ -126,51 +127,26 @@ func (p *Piece) Check() error {
 }
 
 func (b *Body) next() Piece {
-	p := Piece{Dictionary: b.dictionaries[0], RawLength: b.in.number(math.MaxInt)}
+	p := Piece{Dictionary: b.dictionaries[0], RawLength: b.in.Int(math.MaxInt)}
 	b.dictionaries = b.dictionaries[1:]
-	length := b.in.number(math.MaxInt)
+	length := b.in.Int(math.MaxInt)
 	p.Compressed = length > 0
 	p.Edited = p.Compressed && b.Form == EditedString
 	if !p.Compressed {
 		length = p.RawLength
 	} else if p.RawLength > longestCompressed {
-		b.in.failed = true
+		b.in.Fail()
 	}
-	p.Bytes = b.in.bytes(length)
+	p.Bytes = b.in.Take(uint64(length))
 	return p
 }
 
 // RawBytes returns the total raw length of the remaining pieces, up to the first invalid one.
 func (b Body) RawBytes() (n int) {
 	for b.More() {
-		if p := b.next(); !b.in.failed {
+		if p := b.next(); !b.in.Bad {
 			n += p.RawLength
 		}
 	}
 	return n
-}
-
-// input reads varints and bytes. A failed read returns the zero value and sets failed.
-type input struct {
-	rest   []byte
-	failed bool
-}
-
-func (in *input) number(limit int) int {
-	n, size := binary.Uvarint(in.rest)
-	if size <= 0 || n > uint64(limit) {
-		in.failed = true
-		return 0
-	}
-	in.rest = in.rest[size:]
-	return int(n)
-}
-
-func (in *input) bytes(n int) (b []byte) {
-	if n > len(in.rest) {
-		in.failed = true
-		return nil
-	}
-	b, in.rest = in.rest[:n:n], in.rest[n:]
-	return b
 }

@@ -10,6 +10,7 @@ import (
 	"weak"
 
 	"duva/cache/compress/dictcodec"
+	"duva/persist/binreader"
 )
 
 // Version is the version of the format.
@@ -53,18 +54,18 @@ type Reader struct {
 
 // Head parses a value's head. It appends the dictionary for each piece to dst, and also returns the body.
 func (r *Reader) Head(dst []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
-	in := input{rest: value}
-	if version := in.number(math.MaxInt); version != Version {
+	in := binreader.At(value)
+	if version := in.Int(math.MaxInt); version != Version {
 		return nil, nil, fmt.Errorf("its format has version %d, and this release reads version %d", version, Version)
 	}
-	for range in.number(len(value)) {
-		number := in.number(len(r.inFile) + r.gap + 1)
+	for range in.Int(len(value)) {
+		number := in.Int(len(r.inFile) + r.gap + 1)
 		skipped := 0 < number && number <= len(r.inFile) && r.inFile[number-1] == nil
-		if in.failed || skipped {
+		if in.Bad || skipped {
 			return nil, nil, errors.New("its dictionary is not in the file")
 		}
 		if number > len(r.inFile) {
-			if err := r.define(number, in.bytes(in.number(len(value)))); err != nil {
+			if err := r.define(number, in.Prefixed()); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -74,10 +75,10 @@ func (r *Reader) Head(dst []*dictcodec.Dictionary, value []byte) (_ []*dictcodec
 			dst = append(dst, r.inFile[number-1])
 		}
 	}
-	if in.failed {
+	if in.Bad {
 		return nil, nil, errLength
 	}
-	return dst, in.rest, nil
+	return dst, in.Rest, nil
 }
 
 // maxSkipped limits the number of consecutive dictionaries in skipped items. If there are more, the later dictionaries

@@ -3,6 +3,8 @@ package homeevents
 import (
 	"encoding/binary"
 	"time"
+
+	"duva/persist/binreader"
 )
 
 type kind uint8
@@ -45,42 +47,20 @@ func (f frame) encode() []byte {
 
 // parse is the inverse of encode.
 func parse(b []byte) (f frame, ok bool) {
-	r := reader{rest: b}
-	f = frame{kind: kind(r.number()), searching: r.number() != 0}
+	r := reader{binreader.At(b)}
+	f = frame{kind: kind(r.Uvarint()), searching: r.Uvarint() != 0}
 	f.asked, f.floor, f.through = r.position(), r.position(), r.position()
-	f.quiet = time.Duration(r.number())
-	for len(r.rest) > 0 {
-		e := Event{At: r.position(), DB: int(r.number()), Name: r.text(), Key: r.text(), Fields: r.text()}
+	f.quiet = time.Duration(r.Uvarint())
+	for len(r.Rest) > 0 {
+		e := Event{At: r.position(), DB: int(r.Uvarint()), Name: r.text(), Key: r.text(), Fields: r.text()}
 		f.events = append(f.events, e)
 	}
-	return f, !r.failed && f.kind >= poll && f.kind <= answer
+	return f, !r.Bad && f.kind >= poll && f.kind <= answer
 }
 
 // reader decodes the fields of a frame. After a failure, it returns zero values.
-type reader struct {
-	rest   []byte
-	failed bool
-}
+type reader struct{ binreader.Cursor }
 
-func (r *reader) number() uint64 {
-	n, length := binary.Uvarint(r.rest)
-	if length <= 0 {
-		*r = reader{failed: true}
-		return 0
-	}
-	r.rest = r.rest[length:]
-	return n
-}
+func (r *reader) text() string { return string(r.Prefixed()) }
 
-func (r *reader) position() Position { return Position(r.number()) }
-
-func (r *reader) text() string {
-	n := r.number()
-	if n > uint64(len(r.rest)) {
-		*r = reader{failed: true}
-		return ""
-	}
-	text := string(r.rest[:n])
-	r.rest = r.rest[n:]
-	return text
-}
+func (r *reader) position() Position { return Position(r.Uvarint()) }

@@ -96,11 +96,11 @@ func Parse(frame []byte) (*Result, error) {
 		return nil, errFrame
 	}
 	f := fields{binreader.At(frame)}
-	r := &Result{Origin: int(f.number()), All: f.number() != 0}
-	for ids := f.Take(f.number() * uint64(len(ID{}))); len(ids) > 0; ids = ids[len(ID{}):] {
+	r := &Result{Origin: int(f.UpTo(MaxBytes)), All: f.UpTo(MaxBytes) != 0}
+	for ids := f.Take(f.UpTo(MaxBytes) * uint64(len(ID{}))); len(ids) > 0; ids = ids[len(ID{}):] {
 		r.IDs = append(r.IDs, ID(ids))
 	}
-	for left := f.number(); left > 0 && !f.Bad; left-- {
+	for left := f.UpTo(MaxBytes); left > 0 && !f.Bad; left-- {
 		r.Wildcards = append(r.Wildcards, f.row())
 	}
 	if !f.Done() {
@@ -112,19 +112,10 @@ func Parse(frame []byte) (*Result, error) {
 // fields reads a frame.
 type fields struct{ binreader.Cursor }
 
-func (f *fields) number() uint64 {
-	n := f.Uvarint()
-	if n > MaxBytes {
-		f.Fail()
-		return 0
-	}
-	return n
-}
-
 func (f *fields) row() (row [][]byte) {
-	for left := f.number(); left > 0 && !f.Bad; left-- {
+	for left := f.UpTo(MaxBytes); left > 0 && !f.Bad; left-- {
 		var value []byte
-		if n := f.number(); n > 0 {
+		if n := f.UpTo(MaxBytes); n > 0 {
 			value = f.Take(n - 1)
 		}
 		row = append(row, value)
