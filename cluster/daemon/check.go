@@ -13,6 +13,7 @@ import (
 
 	"duva/cluster"
 	"duva/cluster/acl"
+	"duva/cluster/cli/check"
 	"duva/cluster/daemon/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
@@ -36,7 +37,7 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 		warnings = append(warnings, warning)
 	}
 	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined),
-		netio.CertificateWarnings(cfg))
+		check.CertificateWarnings(cfg))
 	filesErr := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
 	unread, unreadErr := cfg.CheckVariables(cluster.IsOpen(users, disk), persist.Exists(disk) == nil)
 	warnings = append(warnings, unread...)
@@ -68,9 +69,9 @@ var redisNode = regexp.MustCompile(`(?m)^[0-9a-f]{40} `)
 
 const checkFailed = "duva: the check failed:\n%v\n"
 
-// check implements --check. It reports problems with the configuration, and with the files, host names and memory that
-// the server would need. err is the error from loading the configuration.
-func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
+// runCheck implements --check. It reports problems with the configuration, and with the files, host names and memory
+// that the server would need. err is the error from loading the configuration.
+func runCheck(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	errs := []error{err, completeConfig(cfg)}
 	disk := vfs.OS(cfg.Dir)
 	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil {
@@ -84,7 +85,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
 		cfg.Cluster = true // the write-ahead log is a member's, so the server would open the cluster port
 	}
-	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, netio.Check(cfg, machine.Memory()))
+	errs = slices.Concat(errs, []error{err, keysErr, checkPermissions(cfg, disk)}, check.Run(cfg, machine.Memory()))
 	noteRunningChanges(cfg, netio.AskRunning(cfg, "INFO", "everything"))
 	if cfg.Member() {
 		cluster.CheckFloor(cfg, disk)

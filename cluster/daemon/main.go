@@ -83,7 +83,7 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, completion.Completion())
 		return 0
 	case cfg != nil && cfg.Check:
-		return check(cfg, err, stdout, stderr)
+		return runCheck(cfg, err, stdout, stderr)
 	case err != nil:
 		fmt.Fprintf(stderr, "duva: invalid configuration:\n%v\n", err)
 		return exitUsage

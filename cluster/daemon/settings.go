@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"duva/cluster/cli/check"
 	"duva/cluster/daemon/machine"
-	"duva/cluster/netio"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"
@@ -40,7 +40,7 @@ func completeConfig(cfg *config.Config) error {
 	if err := machine.PlaceInFolder(cfg); err != nil {
 		return err
 	}
-	if err := machine.PlaceService(cfg, netio.Writable); err != nil {
+	if err := machine.PlaceService(cfg, check.Writable); err != nil {
 		return err
 	}
 	if err := os.Chdir(cfg.Dir); err != nil {

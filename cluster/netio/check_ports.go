@@ -23,9 +23,9 @@ import (
 // A server may be running or starting on the addresses that Check tests. So Check never listens on those addresses
 // themselves. It listens on a free port of the same host, and on another file in the same directory.
 
-// checkPorts returns the errors that startup would get when opening its TCP ports. A port that is in use is only a
+// CheckPorts returns the errors that startup would get when opening its TCP ports. A port that is in use is only a
 // warning, because the server that holds it may be about to stop.
-func checkPorts(cfg *config.Config) (errs []error) {
+func CheckPorts(cfg *config.Config) (errs []error) {
 	var peers []config.Endpoint
 	if cfg.Member() {
 		peers = cfg.PeerEndpoints()
@@ -135,8 +135,8 @@ func probe(network string, at netip.AddrPort) (result error) {
 	return result
 }
 
-// checkSocket returns the error that startup would get when opening its Unix socket.
-func checkSocket(cfg *config.Config) error {
+// CheckSocket returns the error that startup would get when opening its Unix socket.
+func CheckSocket(cfg *config.Config) error {
 	path, limit := outbound.FileAddress(cfg.UnixSocket), len(syscall.RawSockaddrUnix{}.Path)
 	if len(path) >= limit {
 		return fmt.Errorf("the path is too long: it must be shorter than %d bytes", limit)

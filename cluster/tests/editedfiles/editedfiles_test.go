@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/acl"
+	"duva/cluster/cli/check"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/cluster/tests/certtest"
@@ -169,5 +170,5 @@ func keys(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "", errors.Join(netio.Check(cfg, 0)...)
+	return "", errors.Join(check.Run(cfg, 0)...)
 }

@@ -1,4 +1,4 @@
-package netio
+package check
 
 import (
 	"crypto/x509"

@@ -1,13 +1,11 @@
-package netio
+package check
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,19 +16,17 @@ import (
 
 	"duva/cluster/backup/restore"
 	"duva/cluster/backup/schedule"
-	"duva/cluster/importer/importio"
+	"duva/cluster/netio"
 	"duva/cluster/netio/outbound"
 	"duva/cluster/node/ledger"
 	"duva/cluster/origin"
 	"duva/cluster/origin/driver"
-	"duva/cluster/recovery/undelete"
 	"duva/config"
-	"duva/persist/vfs"
 )
 
-// Check returns everything that would prevent a server with these settings from working: files, names of hosts, and the memory in bytes
-// that the container or machine has. It adds warnings to cfg. The server may run meanwhile.
-func Check(cfg *config.Config, memory int64) (faults []error) {
+// Run returns everything that would prevent a server with these settings from working: files, names of hosts, and the
+// memory in bytes that the container or machine has. It adds warnings to cfg. The server may run meanwhile.
+func Run(cfg *config.Config, memory int64) (faults []error) {
 	add := func(setting string, err error) {
 		if err != nil {
 			faults = append(faults, fmt.Errorf("%s: %w", setting, err))
@@ -46,20 +42,19 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		add("logfile", checkLogFile(cfg.LogFile))
 	}
 	if cfg.UnixSocket != "" {
-		add("unixsocket", checkSocket(cfg))
+		add("unixsocket", netio.CheckSocket(cfg))
 	}
 	if (cfg.TLSPort != 0 || cfg.HTTPTLS) && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" {
-		add("tls-cert-file", checkKeys(cfg, time.Now()))
+		add("tls-cert-file", netio.CheckKeys(cfg, time.Now()))
 	}
 	add("tls-ca-cert-file", checkAuthorities(cfg))
 	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && outbound.TLSFilesOf(cfg).HasRoots() {
-		_, err := peerKeys(cfg, nil)
-		faults = append(faults, err)
+		faults = append(faults, netio.CheckPeerKeys(cfg))
 	}
-	_, err := ReadSecret(cfg.ClusterSecretFile)
+	_, err := netio.ReadSecret(cfg.ClusterSecretFile)
 	faults = append(faults, err)
 	faults = append(faults, checkOrigins(cfg))
-	faults = append(faults, checkPorts(cfg)...)
+	faults = append(faults, netio.CheckPorts(cfg)...)
 	add("maxmemory", checkMemory(cfg, memory))
 	add("backup-to", schedule.CheckTarget(context.Background(), cfg))
 	add("restore-from", checkRestore(cfg))
@@ -93,21 +88,6 @@ func Writable(dir string) error {
 	return errors.Join(f.Close(), os.Remove(f.Name()))
 }
 
-// checkKeys returns an error if the files for TLS are unusable, or the certificate is not valid now.
-func checkKeys(cfg *config.Config, now time.Time) error {
-	m, err := (&keys{files: outbound.TLSFilesOf(cfg)}).load()
-	switch {
-	case err != nil:
-		return err
-	case now.After(m.pair.Leaf.NotAfter):
-		return fmt.Errorf("the certificate expired on %s; renew it", m.pair.Leaf.NotAfter.Format(time.DateOnly))
-	case now.Before(m.pair.Leaf.NotBefore):
-		return fmt.Errorf("the certificate is not valid until %s; check the system clock",
-			m.pair.Leaf.NotBefore.Format(time.DateOnly))
-	}
-	return nil
-}
-
 // checkLogFile returns an error if the server cannot append to its log of messages.
 func checkLogFile(name string) error {
 	info, err := os.Stat(name)
@@ -131,7 +111,7 @@ func checkLogFile(name string) error {
 // starts while an origin is down. The exceptions are a missing expires option and an ambiguous table name, which only
 // the configuration can fix.
 func checkOrigins(cfg *config.Config) error {
-	origins, err := OpenOrigins(cfg.Origins)
+	origins, err := netio.OpenOrigins(cfg.Origins)
 	unfollowed := driver.Examine(origins)
 	tried := make([]chan error, len(origins))
 	for i, o := range origins {
@@ -226,55 +206,4 @@ func checkJoin(cfg *config.Config) {
 					"does not exist yet: %v", host, err))
 		}
 	}
-}
-
-// inDir adds the working directory to the error about a missing file with a relative name. It is the setting dir, and not the
-// directory in which somebody has typed the command.
-func inDir(err error) error {
-	var at *fs.PathError
-	if !errors.As(err, &at) || filepath.IsAbs(at.Path) || !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	dir, _ := os.Getwd()
-	return fmt.Errorf("%w; relative names begin at dir, which is %s", err, dir)
-}
-
-// ReadSecret returns the file with the secret of the cluster, without blanks and line ends around it. An empty name means none. Releases
-// before level 4 use these bytes as the secret, and later ones the result of config.SecretIn.
-func ReadSecret(name string) ([]byte, error) {
-	if name == "" {
-		return nil, nil
-	}
-	b, err := os.ReadFile(name)
-	if err != nil {
-		return nil, fmt.Errorf("cluster-secret-file: %w", inDir(err))
-	}
-	if err := config.CheckSecret(b); err != nil {
-		return nil, fmt.Errorf("cluster-secret-file: cannot use %s: %w", name, err)
-	}
-	return bytes.TrimSpace(b), nil
-}
-
-// CheckDirectory returns the warnings and the error of the files that the next start would load. logged reports whether there is a log.
-func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
-	warnings, err = importio.CheckDirectory(cfg, logged)
-	if why := restore.Ignored(cfg, logged); why != "" {
-		warnings = append(warnings, why)
-	}
-	return warnings, err
-}
-
-// EnterDirectory fetches a backup or takes over the files of Redis if that is due, and returns the disk for the server's files.
-func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) (vfs.Disk, error) {
-	if logged || !cfg.Member() { // in a new cluster, only the node that creates it needs the backup
-		err := restore.Fetch(ctx, cfg, logged, log)
-		if err != nil {
-			return nil, err
-		}
-	}
-	diskAt, err := importio.EnterDirectory(ctx, cfg, logged, log)
-	if err != nil {
-		return nil, err
-	}
-	return undelete.New(diskAt, cfg.Dir, log), nil
 }

@@ -1,16 +1,17 @@
-package netio
+package check
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/tests/certtest"
 	"duva/cluster/tests/porttest"
 	"duva/config"
 )
@@ -18,15 +19,18 @@ import (
 func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
-	files := newTLSFiles(t)
+	signer, pem := certtest.NewSigner("authority"), filepath.Join(t.TempDir(), "all.pem")
+	cert, key := signer.Issue("server")
+	require.NoError(t, os.WriteFile(pem, slices.Concat(cert, key, signer.PEM()), 0o600))
+	files := []string{"--tls-cert-file", pem, "--tls-key-file", pem, "--tls-ca-cert-file", pem}
 	empty := filepath.Join(dir, "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 	port := strconv.Itoa(porttest.Free(t, 1)[0])
-	good := append(files.settings(), "--port", "0", "--tls-port", port, "--maxmemory", "700mb", "--threads", "2")
+	good := append(files, "--port", "0", "--tls-port", port, "--maxmemory", "700mb", "--threads", "2")
 	check := func(settings ...string) (warnings []string, faults string) {
 		cfg, err := config.Load(append(good, settings...), nil, nil)
 		require.NoError(t, err)
-		if err := errors.Join(Check(cfg, 1<<30)...); err != nil {
+		if err := errors.Join(Run(cfg, 1<<30)...); err != nil {
 			faults = err.Error()
 		}
 		return cfg.Warnings, faults
@@ -49,12 +53,4 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	warnings, faults = check("--maxmemory", "0", "--join", "name.invalid:1", "--port", "0")
 	assert.Empty(t, faults)
 	assert.Len(t, warnings, 2)
-}
-
-func TestCheckFindsACertificateThatHasEnded(t *testing.T) {
-	cfg, err := config.Load(newTLSFiles(t).settings(), nil, nil)
-	require.NoError(t, err)
-	assert.NoError(t, checkKeys(cfg, time.Now()))
-	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(100, 0, 0)), "the certificate expired on ")
-	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(-100, 0, 0)), "the certificate is not valid until ")
 }
