@@ -107,7 +107,7 @@ func (s sessionSite) lost() float64 {
 		}
 		s.store(key)
 		if s.server != s.leader { // the leader hears of the read after the write
-			s.leader.all.HearReads(s.leader.now, s.server.all.TakeReads(s.server.now, make([]byte, 0, 4096)))
+			s.leader.all.ReceiveReads(s.leader.now, s.server.all.TakeReads(s.server.now, make([]byte, 0, 4096)))
 		}
 		if visit%20 == 0 {
 			people[r.IntN(len(people))] = create()

@@ -343,7 +343,7 @@ func TestAReplicaLearnsFromTheReadsOfAnotherOne(t *testing.T) {
 	misses := 0
 	for i, key := range w.Keys {
 		if i%100 == 0 {
-			leader.all.HearReads(leader.now, follower.all.TakeReads(follower.now, make([]byte, 0, 4096)))
+			leader.all.ReceiveReads(leader.now, follower.all.TakeReads(follower.now, make([]byte, 0, 4096)))
 		}
 		if name := strconv.Itoa(key); !follower.read(name) {
 			misses++

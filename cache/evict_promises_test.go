@@ -119,7 +119,7 @@ func TestAReadAtAFollowerCountsIfItIsHeardAfterTheNextWrite(t *testing.T) {
 	l.read("here")
 	l.write("here", 10)
 	l.write("there", 10)
-	l.all.HearReads(l.now, reads.bytes)
+	l.all.ReceiveReads(l.now, reads.bytes)
 	cell := func(name string) int {
 		k := l.all.layout.Key([]byte(name))
 		state, _ := policy.state(l.all.locate(0, &k).s)

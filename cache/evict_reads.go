@@ -39,7 +39,7 @@ type listedHit struct {
 
 const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // maximum size of an entry, excluding its key
 
-// TakeReads returns the list of reads since the previous call, for other replicas to pass to HearReads. The argument
+// TakeReads returns the list of reads since the previous call, for other replicas to pass to ReceiveReads. The argument
 // next is the buffer for the following list, and its capacity limits that list's size. A nil buffer stops the
 // recording. The Space must have a single owner (shard actor).
 func (s *Space) TakeReads(now Millis, next []byte) (list []byte) {
@@ -86,9 +86,9 @@ func (l *readList) add(db int, key []byte, counter byte) {
 	}
 }
 
-// HearReads records another replica's reads as accesses at time now. The list may be truncated at any byte. The Space
-// must have a single owner, which must own all of the keys.
-func (s *Space) HearReads(now Millis, list []byte) {
+// ReceiveReads records another replica's reads as accesses at time now. The list may be truncated at any byte. The
+// Space must have a single owner, which must own all of the keys.
+func (s *Space) ReceiveReads(now Millis, list []byte) {
 	st := s.stores[0]
 	var reads [stageKeys]heardRead
 	for len(list) > 0 && st.eviction.Order != LeastModified {

@@ -29,7 +29,7 @@ func TestEachListHasAHotKeyOnce(t *testing.T) {
 		}
 		list := reader.all.TakeReads(reader.now, make([]byte, 0, 64))
 		assert.Equal(t, 1, bytes.Count(list, []byte("hot")))
-		other.all.HearReads(other.now, list)
+		other.all.ReceiveReads(other.now, list)
 	}
 	assert.Equal(t, ":0\r\n", other.do("OBJECT", "IDLETIME", "hot"))
 	assert.Equal(t, ":10\r\n", other.do("OBJECT", "IDLETIME", "cold"))
@@ -43,8 +43,8 @@ func TestACounterCatchesUpAfterAFullList(t *testing.T) {
 	early := reader.all.TakeReads(reader.now, make([]byte, 0, 64))
 	assert.LessOrEqual(t, len(early), 64)
 	reader.do("GET", "hot")
-	other.all.HearReads(other.now, reader.all.TakeReads(reader.now, nil))
-	other.all.HearReads(other.now, early)
+	other.all.ReceiveReads(other.now, reader.all.TakeReads(reader.now, nil))
+	other.all.ReceiveReads(other.now, early)
 	assert.Equal(t, ":106\r\n", other.do("OBJECT", "FREQ", "hot"))
 }
 
@@ -60,7 +60,7 @@ func TestEachReadOfALongListIsHeard(t *testing.T) {
 	for i := range keys {
 		reader.do("GET", strconv.Itoa(i))
 	}
-	other.all.HearReads(other.now, reader.all.TakeReads(reader.now, nil))
+	other.all.ReceiveReads(other.now, reader.all.TakeReads(reader.now, nil))
 	for i := range keys {
 		assert.Equal(t, ":0\r\n", other.do("OBJECT", "IDLETIME", strconv.Itoa(i)), i)
 	}
@@ -73,7 +73,7 @@ func FuzzHearReads(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, list []byte) {
 		tc := newReplica(t, LeastRecent)
-		tc.all.HearReads(tc.now, list)
+		tc.all.ReceiveReads(tc.now, list)
 		if !bytes.Contains(list, []byte("hot")) {
 			assert.Equal(t, ":10\r\n", tc.do("OBJECT", "IDLETIME", "hot"))
 		}

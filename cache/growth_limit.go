@@ -73,8 +73,8 @@ func (m Mebibytes) Exceeded() string {
 		"Store less at once, or give the server more memory"
 }
 
-// Amplifies reports whether a write may add much more memory than its arguments. Only such calls need a Bound.
-func (c *Call) Amplifies() bool {
+// NeedsBound reports whether a write may add much more memory than its arguments. Only such calls need a Bound.
+func (c *Call) NeedsBound() bool {
 	cmd := c.Cmd
 	return cmd.Handler != nil || cmd.Long || cmd.growth != nil || cmd.Reach != 0 || cmd.hasPrivate(claims) ||
 		cmd.Categories&CategoryBitmap != 0
@@ -112,7 +112,7 @@ func (c *Call) claim() *claim {
 func (c *Call) bounded() bool { return c.Tally != nil && c.claim().total != 0 }
 
 // takes claims memory, and reports whether everything that the command has claimed so far fits within its bound. If
-// not, the command must call refuse and return without changing anything. Amplifies must be true for any command that
+// not, the command must call refuse and return without changing anything. NeedsBound must be true for any command that
 // calls takes.
 func (c *Call) takes(working, kept int) bool {
 	if c.Tally == nil {
@@ -248,7 +248,7 @@ const errStopped = "OOM command not allowed: an earlier command of the transacti
 // the command still gets a little room, because it may come from a different client. That allowance ends once the
 // entry is minRoom over its bound.
 func (t *Tally) limits(c *Call) claim {
-	if c.Bound == 0 || c.Cmd.Handler != nil || !c.Amplifies() {
+	if c.Bound == 0 || c.Cmd.Handler != nil || !c.NeedsBound() {
 		return claim{}
 	}
 	bound, spare := c.budget()
@@ -377,7 +377,7 @@ func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 	if !c.Below(netLevel) {
 		t.noteOld(s, c)
 	}
-	if !c.Amplifies() || c.Cmd.Handler != nil {
+	if !c.NeedsBound() || c.Cmd.Handler != nil {
 		if t.built != nil {
 			t.follow(c)
 		}

@@ -64,7 +64,7 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 		for i := range c.Keys {
 			note(c.DB, &c.Keys[i])
 		}
-	} else if k := c.replaces(); k != nil && c.Cmd.Handler == nil && c.Amplifies() {
+	} else if k := c.replaces(); k != nil && c.Cmd.Handler == nil && c.NeedsBound() {
 		note(c.Target(), k)
 	}
 }
@@ -79,7 +79,7 @@ func (t *Tally) beginNet(s *Space, c *Call) {
 	case c.Marks&Joined == 0:
 		// What earlier clients deleted is left for the periodic sweep to free, so this client can't use it yet.
 		t.added, t.deleted = max(t.added, 0), 0
-	case c.Amplifies():
+	case c.NeedsBound():
 		// Free the deleted memory only when a command may need it, so that a transaction that adds nothing doesn't wait
 		// for that.
 		s.freeGarbage(c, t.deleted)

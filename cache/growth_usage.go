@@ -141,7 +141,7 @@ func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, s
 		return true
 	}
 	*taken = claim{room: room + replaced, total: room + u.spare}
-	if c.Amplifies() && g.Held != nil {
+	if c.NeedsBound() && g.Held != nil {
 		taken.total = max(taken.total-g.Held(taken.total/4), 1)
 	}
 	c.Bound, c.Spare, c.Tally = u.bound, g.Spare, &u.own
@@ -159,7 +159,7 @@ func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, s
 // needsNoClaim reports whether the call uses no more memory than its arguments plus one value.
 func (c *Call) needsNoClaim() bool {
 	getsOneString := c.Cmd.Has(GetsStrings) && len(c.Keys) == 1
-	return (c.Cmd.Has(Brief) || getsOneString) && !c.Amplifies()
+	return (c.Cmd.Has(Brief) || getsOneString) && !c.NeedsBound()
 }
 
 // mayStore reports whether a command may store arguments that exceed the script's room by the given number of bytes. A

@@ -64,25 +64,25 @@ func (s *Space) Remember(client int64, k Key) {
 // their own log entries. The Space must contain that shard.
 func (s *Space) Leads(k *Key) bool { return !s.first(k).home(0, k).whole.follows }
 
-// Portrait describes a value based only on its content, so it is the same on all replicas.
-type Portrait struct {
+// ValueSummary describes a value based only on its content, so it is the same on all replicas.
+type ValueSummary struct {
 	Bytes    int    // an estimate for MEMORY USAGE
 	Encoding string // for OBJECT ENCODING, assuming the default settings
 	Work     Work   // the cost of reading the value
 }
 
-// The overheads that Portrait.Bytes adds to the lengths of keys and values.
+// The overheads that ValueSummary.Bytes adds to the lengths of keys and values.
 const (
 	itemOverhead    = 32
 	elementOverhead = 8
 )
 
-// Portray describes a call's first key, and reports whether it exists. It does not count as an access.
-func (s *Space) Portray(c *Call) (p Portrait, exists bool) { return s.PortraySample(c, 0) }
+// Summarize describes a call's first key, and reports whether it exists. It does not count as an access.
+func (s *Space) Summarize(c *Call) (p ValueSummary, exists bool) { return s.SummarizeSample(c, 0) }
 
-// PortraySample is like Portray, but estimates a container's size from the given number of elements. If samples is 0,
-// it reads all of them.
-func (s *Space) PortraySample(c *Call, samples int) (p Portrait, exists bool) {
+// SummarizeSample is like Summarize, but estimates a container's size from the given number of elements. If samples is
+// 0, it reads all of them.
+func (s *Space) SummarizeSample(c *Call, samples int) (p ValueSummary, exists bool) {
 	it, exists := s.find(c, &c.Keys[0])
 	if !exists {
 		return p, false

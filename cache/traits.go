@@ -56,7 +56,7 @@ const (
 	setsStrings   // each key argument is followed by a new string value
 	patchesString // writes its last argument into a string
 	unites        // its destination may become as large as its largest source
-	claims        // reserves memory with Call.takes, so Call.Amplifies must be true
+	claims        // reserves memory with Call.takes, so Call.NeedsBound must be true
 	sorts         // has SORT's options
 	borrows       // see Command.Borrows
 	loadsDump     // may be used to import a key from a dump, so it can be sent in parts; see RestoreParts

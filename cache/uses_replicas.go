@@ -96,9 +96,9 @@ func (s *Space) UseMark() UseMark {
 	return UseMark(st.reads.reportedUntil(st.useClock(0).tick))
 }
 
-// HearUses applies a list from AppendUses. The argument asked is when this replica requested it. Lists from replicas
+// ReceiveUses applies a list from AppendUses. The argument asked is when this replica requested it. Lists from replicas
 // with a different eviction policy are ignored. The Space must have a single owner.
-func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
+func (s *Space) ReceiveUses(list []byte, shard int, asked UseMark, now Millis) {
 	st := s.stores[0]
 	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
 		return
@@ -136,8 +136,8 @@ func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, no
 	return use.HasFreq && (!tagged || state.Age(tick) > uint32(tick-asked))
 }
 
-// HearIdleTime applies another replica's reply to OBJECT IDLETIME. The argument asked is when the command was sent.
-func (s *Space) HearIdleTime(db int, k *Key, seconds int64, asked Millis) {
+// ReceiveIdleTime applies another replica's reply to OBJECT IDLETIME. The argument asked is when the command was sent.
+func (s *Space) ReceiveIdleTime(db int, k *Key, seconds int64, asked Millis) {
 	it := s.locate(db, k)
 	if it.ok() && !it.d.st.lfu && it.d.st.lhd == nil && seconds < it.idle(asked) {
 		it.s.setClock(coarseStamp(asked - 1000*seconds))

@@ -61,9 +61,9 @@ func TestAReplicaRecallsTheUsesOfAnotherOne(t *testing.T) {
 			var list []byte
 			list, cursor = from.all.AppendUses(nil, 0, cursor, 2000, from.now)
 			for cut := range 40 {
-				to.all.HearUses(list[:cut], 0, asked, to.now)
+				to.all.ReceiveUses(list[:cut], 0, asked, to.now)
 			}
-			to.all.HearUses(list, 0, asked, to.now)
+			to.all.ReceiveUses(list, 0, asked, to.now)
 		}
 		assert.GreaterOrEqual(t, to.usedKeysAfterAFlood(), 97, "order %d", order)
 		assert.True(t, to.read("100"), "order %d: the other replica did not know this read", order)
@@ -81,7 +81,7 @@ func TestARecallKeepsTheReadsThatAreStillOnTheirWay(t *testing.T) {
 		}
 		asked := to.all.UseMark()
 		list, _ := from.all.AppendUses(nil, 0, 0, 1<<20, from.now)
-		to.all.HearUses(list, 0, asked, to.now)
+		to.all.ReceiveUses(list, 0, asked, to.now)
 		to.flood(500, 1000)
 		assert.Equal(t, lists < 2, to.has("100"), "after %d lists; two take long enough to arrive", lists)
 	}
@@ -92,7 +92,7 @@ func TestAReplicaRecallsTheTurnoverOfAnotherOne(t *testing.T) {
 	from.flood(3000, 1000)
 	to.all.publishLoaded()
 	list, _ := from.all.AppendUses(nil, 0, 0, 2000, from.now)
-	to.all.HearUses(list, 0, to.all.UseMark(), to.now)
+	to.all.ReceiveUses(list, 0, to.all.UseMark(), to.now)
 	want, got := &from.all.stores[0].lhd.shared.protection, &to.all.stores[0].lhd.shared.protection
 	for grade := range want {
 		assert.Less(t, got[grade].Load(), uint32(oldestTick), "otherwise keys leave by their age alone")

@@ -18,8 +18,8 @@ type hearingOrigin struct {
 	heard int
 }
 
-func (*hearingOrigin) ShareLookups(lookups.Peers)   {}
-func (o *hearingOrigin) HearLookup(*lookups.Result) { o.heard++ }
+func (*hearingOrigin) ShareLookups(lookups.Peers)      {}
+func (o *hearingOrigin) ReceiveLookup(*lookups.Result) { o.heard++ }
 
 func TestOnlyMembersShareLookups(t *testing.T) {
 	m, o, member := new(Member), new(hearingOrigin), raft.NodeID{1}

@@ -24,7 +24,7 @@ func (a *memberActor) checkQuorumLoss() {
 	a.followBranches()
 	if f := a.facts(); a.quorumLoss.Due(f) {
 		a.splitAgain()
-		a.runQuorumTask(a.quorumLoss.Next(f, a.known().SomeShardUnled()))
+		a.runQuorumTask(a.quorumLoss.Next(f, a.known().HasLeaderlessShard()))
 	}
 }
 

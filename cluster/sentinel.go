@@ -33,7 +33,7 @@ func (m *Member) tellSentinelPort(to raft.NodeID) {
 func (m *Member) hearSentinelPort(from raft.NodeID, body []byte) {
 	if len(body) == 2 {
 		port := int(binary.LittleEndian.Uint16(body))
-		m.fromOutside(answered{func(a *memberActor) { a.neighbours.HearSentinelPort(from, port) }})
+		m.fromOutside(answered{func(a *memberActor) { a.neighbours.ReceiveSentinelPort(from, port) }})
 	}
 }
 

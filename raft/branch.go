@@ -35,7 +35,7 @@ func (m *Machine) restart(r *Restart) {
 	}
 }
 
-// Standing holds the facts about one replica that Survives needs. If the Machine has no replica, or a halted one, only
+// Standing holds the facts about one replica that CanElect needs. If the Machine has no replica, or a halted one, only
 // Branch is set.
 type Standing struct {
 	Branch    uint32
@@ -63,9 +63,9 @@ func (m *Machine) Standing() Standing {
 	return s
 }
 
-// Survives reports whether a group can still elect a leader, that is, whether one of its replicas can win a majority of
+// CanElect reports whether a group can still elect a leader, that is, whether one of its replicas can win a majority of
 // the voters in its configuration. The slice must describe every replica in one branch at a single moment.
-func Survives(all []Standing) bool {
+func CanElect(all []Standing) bool {
 	return slices.ContainsFunc(all, func(candidate Standing) bool {
 		votes := 0
 		for _, s := range all {

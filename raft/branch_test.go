@@ -24,7 +24,7 @@ func TestAGroupSurvivesIfAReplicaCanBeElected(t *testing.T) {
 		{"a majority only for the older log", []Standing{voter(1, 5, 1, 2, 3), voter(2, 6, 1, 2, 3, 4)}, false},
 		{"a majority only for the newer log", []Standing{voter(1, 5, 1, 2, 3, 4), voter(2, 6, 1, 2, 3)}, true},
 	} {
-		assert.Equal(t, tt.want, Survives(tt.all), tt.name)
+		assert.Equal(t, tt.want, CanElect(tt.all), tt.name)
 	}
 }
 

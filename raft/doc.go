@@ -137,7 +137,8 @@
 //
 // With Options.Volatile a replica ends with its process, so it cannot forget a vote. It keeps entries only while another
 // replica may lack them. A peer that needs older ones gets a stream: a snapshot that is sent while it is cut, and that
-// the leader does not keep. If a majority has ended, which [Survives] tells, the group can only begin anew: see [Restart].
+// the leader does not keep. If a majority has ended, which [CanElect] tells, the group can only begin anew: see
+// [Restart].
 //
 // # Limits
 //

@@ -3,10 +3,10 @@ package raft
 // fillPause is how long a peer may go without progress before it no longer counts as catching up.
 const fillPause = 30_000 * Millisecond
 
-// Fills reports whether this leader is catching a peer up with its snapshot file, or with the entries after it. A newer
-// snapshot would replace both, and the peer would have to start over. So the caller should postpone SnapWanted for as
-// long as its disk has room.
-func (m *Machine) Fills() bool {
+// IsCatchingUpPeer reports whether this leader is catching a peer up with its snapshot file, or with the entries after
+// it. A newer snapshot would replace both, and the peer would have to start over. So the caller should postpone
+// SnapWanted for as long as its disk has room.
+func (m *Machine) IsCatchingUpPeer() bool {
 	for i := range m.lead.peers {
 		if m.fills(&m.lead.peers[i]) {
 			return true

@@ -9,9 +9,9 @@ import (
 func TestAPeerIsFilledUntilItHasCaughtUpOrPauses(t *testing.T) {
 	m := new(Machine)
 	m.lead.peers = []peer{{}}
-	assert.False(t, m.Fills())
+	assert.False(t, m.IsCatchingUpPeer())
 	m.lead.peers[0].restored = true
-	assert.True(t, m.Fills())
+	assert.True(t, m.IsCatchingUpPeer())
 	m.now = fillPause + 1
-	assert.False(t, m.Fills())
+	assert.False(t, m.IsCatchingUpPeer())
 }

@@ -69,9 +69,9 @@ func (m *Machine) beforeSeal(i Index) Index {
 	return i
 }
 
-// Legacy returns the starting point for this node's replicas of the children. If the seal is not both committed and
+// ChildStart returns the starting point for this node's replicas of the children. If the seal is not both committed and
 // durable here, or the replica has halted, sealed is false, and those replicas would be empty.
-func (m *Machine) Legacy() (b Birth, sealed bool) {
+func (m *Machine) ChildStart() (b Birth, sealed bool) {
 	b = Birth{Point{Self: m.self}, m.fence.Branch}
 	c := *m.settledConfig()
 	// If the seal were not durable, a crash would leave the children without their parent's last entries. A halted

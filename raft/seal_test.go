@@ -39,7 +39,7 @@ func TestNothingFollowsASeal(t *testing.T) {
 	require.NotZero(t, s.m.View().Lease)
 	s.ackAll(3)
 	seal := s.m.log.last
-	_, sealed := s.m.Legacy()
+	_, sealed := s.m.ChildStart()
 	require.False(t, sealed, "it is not committed")
 	require.Equal(t, seal, only(s.ackAll(2), MsgHeartbeat)[0].Message.Commit)
 	s.step(Input{Kind: InApplied, Applied: seal})
@@ -72,7 +72,7 @@ func TestAChildIsBornOnce(t *testing.T) {
 	parent := sealingLeader(t)
 	parent.ackAll(3)
 	parent.ackAll(2)
-	legacy, _ := parent.m.Legacy()
+	legacy, _ := parent.m.ChildStart()
 	birth := Input{Kind: InBirth, Birth: &legacy}
 
 	s := newSolo(t, image{})
@@ -107,7 +107,7 @@ func TestAChildRestsAfterItsFirstSnapshotHasFailed(t *testing.T) {
 	parent := sealingLeader(t)
 	parent.ackAll(3)
 	parent.ackAll(2)
-	legacy, _ := parent.m.Legacy()
+	legacy, _ := parent.m.ChildStart()
 	s := newSolo(t, image{})
 	s.keep(Input{Kind: InBirth, Birth: &legacy})
 	s.keep(Input{Kind: InInherit})

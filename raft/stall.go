@@ -30,7 +30,7 @@ type trialReport struct {
 // A leader may run ahead of its disk, because its reads must see every committed entry, and would otherwise wait for
 // the disk. Its log on disk is then merely shorter: it was durable before the election, and a leader never truncates.
 // A follower's disk may still hold overwritten entries, which the caller could load and apply. A seal has to be durable
-// too: see Legacy.
+// too: see ChildStart.
 func (m *Machine) applyLimit() Index {
 	if m.role == Leader {
 		return max(m.disk.durable, m.beforeSeal(m.log.last))

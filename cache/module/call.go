@@ -50,7 +50,7 @@ type Keyspace interface {
 
 	// Takes claims memory from the budget of the call's log entry: working bytes for temporary use, and kept bytes that
 	// stay in the keys. The amounts must be the same on all replicas. If Takes returns false, the command must return
-	// without making a change, and its reply is replaced with an error. Call.Amplifies in package cache must be true
+	// without making a change, and its reply is replaced with an error. Call.NeedsBound in package cache must be true
 	// for the command, which it is if the definition sets Long or growth.
 	Takes(working, kept int) bool
 

@@ -29,7 +29,7 @@ var deterministicCommands = map[string]deterministicCommand{
 	"sscan":                 paged((*Engine).runOnKeys),
 	"cluster|getkeysinslot": keysInSlot,
 	"memory|usage":          deterministicUsage,
-	"object|encoding":       fromPortrait(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
+	"object|encoding":       fromPortrait(func(p cache.ValueSummary, out *resp.Reply) { out.BulkString(p.Encoding) }),
 	"object|refcount":       constant(1),
 	"object|idletime":       unknownUsage,
 	"object|freq":           unknownUsage,
@@ -241,15 +241,15 @@ func (e *Engine) scanAll(c *cache.Call) {
 	e.reply.Value(reply)
 }
 
-// fromPortrait returns a command that builds its reply from the key's cache.Portrait, a description that is the same on
-// all replicas. The normal command runs first, to check the arguments and to handle a missing key.
-func fromPortrait(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
+// fromPortrait returns a command that builds its reply from the key's cache.ValueSummary, a description that is the
+// same on all replicas. The normal command runs first, to check the arguments and to handle a missing key.
+func fromPortrait(reply func(cache.ValueSummary, *resp.Reply)) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		e.runOnKeys(c)
 		if e.reply.Failed(c.From, c.To) {
 			return
 		}
-		if p, exists := e.space.PortraySample(c, samplesOf(c)); exists {
+		if p, exists := e.space.SummarizeSample(c, samplesOf(c)); exists {
 			e.spend(p.Work)
 			e.reply.Reset()
 			reply(p, &e.reply)
@@ -262,7 +262,7 @@ func fromPortrait(reply func(cache.Portrait, *resp.Reply)) deterministicCommand 
 func deterministicUsage(e *Engine, c *cache.Call) {
 	row := *c.Cmd
 	row.Run, c.Cmd = cache.CheckMemoryUsage, &row
-	fromPortrait(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
+	fromPortrait(func(p cache.ValueSummary, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
 }
 
 // sampledLevel is the first feature level at which MEMORY USAGE and OBJECT ENCODING in a logged script read only a

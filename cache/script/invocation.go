@@ -69,7 +69,7 @@ func Of(row *cache.Command) (*Script, *Invocation) {
 	return nil, nil
 }
 
-// sealed caches the last result of Logged or LoggedBeside for a script.
+// sealed caches the last result of Logged or LoggedWithoutSource for a script.
 type sealed struct {
 	conditions Conditions
 	sent       []byte
@@ -85,9 +85,9 @@ func Logged(c *cache.Call) []byte {
 	return seal(c, s.Sent(), &s.sealed)
 }
 
-// LoggedBeside is like Logged, for a call whose Source the log already has. It encodes only the conditions and the
-// function name.
-func LoggedBeside(c *cache.Call) []byte {
+// LoggedWithoutSource is like Logged, for a call whose Source the log already has. It encodes only the conditions and
+// the function name.
+func LoggedWithoutSource(c *cache.Call) []byte {
 	s, _ := Of(c.Cmd)
 	return seal(c, s.name, &s.sealedName)
 }

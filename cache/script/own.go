@@ -103,7 +103,7 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 		Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out,
 	}
 	c.Level = e.call.Level
-	p, _ := e.space.Portray(c)
+	p, _ := e.space.Summarize(c)
 	e.spend(16*p.Work + 4*p.Bytes) // both subcommands read the whole value
 	switch {
 	case cache.Is(args[1], "digest-value"):

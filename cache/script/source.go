@@ -27,7 +27,7 @@ func NewSource(text []byte) *Source {
 func (s *Source) Text() string { return s.text.Value() }
 
 // Row returns a copy of a command definition from Commands, bound so that it runs this source. Args[1] of its calls
-// must come from LoggedBeside.
+// must come from LoggedWithoutSource.
 func (s *Source) Row(of *cache.Command) *cache.Command {
 	place := &s.rows[indexOf(of)]
 	if place.Load() == nil {

@@ -35,7 +35,7 @@ type Script struct {
 	rows    [6][forms]atomic.Pointer[cache.Command] // see Row
 
 	name       []byte                 // of a function
-	sealedName atomic.Pointer[sealed] // see LoggedBeside
+	sealedName atomic.Pointer[sealed] // see LoggedWithoutSource
 	source     atomic.Pointer[Source] // see ownSource
 
 	hasRun    atomic.Bool

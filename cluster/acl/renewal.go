@@ -36,8 +36,8 @@ func (us *Users) WithoutRenewals() *Users {
 	return &after
 }
 
-// RenewedBesides reports whether a renewal lets the default user log in with any password other than the given one.
-func (us *Users) RenewedBesides(password string) bool {
+// RenewedOtherThan reports whether a renewal lets the default user log in with any password other than the given one.
+func (us *Users) RenewedOtherThan(password string) bool {
 	sum := hash([]byte(password))
 	return slices.ContainsFunc(us.renewal.valid(us.Default()), func(d digest) bool { return d != sum })
 }

@@ -15,7 +15,7 @@ import (
 // setBound sets the next entry's bound if c is the entry's first write that needs one.
 func (p *Pipeline) setBound(c *cache.Call) {
 	f := &p.filling
-	if f.bound != 0 || !c.Amplifies() {
+	if f.bound != 0 || !c.NeedsBound() {
 		return
 	}
 	f.bound, f.spare = p.Env.Bound()

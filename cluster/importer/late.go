@@ -27,8 +27,8 @@ const (
 
 // Result is the outcome of a command that was sent on a lane (a pipelined connection).
 type Result struct {
-	Fault      string       // the error reply, or the reason why there is no reply; "" on success
-	Sent, Came cache.Millis // when the command was sent and when its reply arrived
+	Fault          string       // the error reply, or the reason why there is no reply; "" on success
+	Sent, Received cache.Millis // when the command was sent and when its reply arrived
 }
 
 // place identifies one of a command's keys.
@@ -50,7 +50,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 	doubtful := func(k place) bool {
 		_, aside := p.aside[Key{k.db, string(k.name)}]
 		deadline, ok := p.deadlines[k.db][k.hash]
-		return aside || ok && deadline <= r.Came+clockMargin || p.mayMissFields(cmd, args, k, r.Came+clockMargin)
+		return aside || ok && deadline <= r.Received+clockMargin || p.mayMissFields(cmd, args, k, r.Received+clockMargin)
 	}
 	switch {
 	case r.Fault == "" && overwrites(cmd, args):

@@ -44,7 +44,7 @@ func TestKeysOfLateCommandsAreCopied(t *testing.T) {
 		p := NewPlan(commands, alone)
 		for line := range strings.SplitSeq(tt.lines, "; ") {
 			line, fault, _ := strings.Cut(line, " -> ")
-			require.NoError(t, p.Ended(0, resp.AppendCommand(nil, words(line)...), Result{Fault: fault, Sent: 5000, Came: 5000}))
+			require.NoError(t, p.Ended(0, resp.AppendCommand(nil, words(line)...), Result{Fault: fault, Sent: 5000, Received: 5000}))
 		}
 		var aside []string
 		for _, k := range p.Aside() {
@@ -58,7 +58,7 @@ func TestKeysOfLateCommandsAreCopied(t *testing.T) {
 func TestADeadlineMovesWithItsKey(t *testing.T) {
 	p := NewPlan(commands, alone)
 	for i, line := range []string{"SET a 1 PXAT 9000", "RENAME a b", "INCR a", "INCR b"} {
-		require.NoError(t, p.Ended(0, resp.AppendCommand(nil, words(line)...), Result{Came: int64(5000 * i)}))
+		require.NoError(t, p.Ended(0, resp.AppendCommand(nil, words(line)...), Result{Received: int64(5000 * i)}))
 	}
 	assert.Equal(t, []Key{{0, "b"}}, p.Aside())
 }

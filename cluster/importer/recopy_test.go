@@ -15,7 +15,7 @@ import (
 func runLine(t *testing.T, p *Plan, line string) {
 	jobs, err := p.Add(words(line), nil)
 	require.NoError(t, err)
-	require.NoError(t, p.Ended(0, resp.AppendCommand(nil, jobs[0].Args...), Result{Sent: 5000, Came: 5000}))
+	require.NoError(t, p.Ended(0, resp.AppendCommand(nil, jobs[0].Args...), Result{Sent: 5000, Received: 5000}))
 }
 
 func planWithLateKeys(t *testing.T, keys int) *Plan {

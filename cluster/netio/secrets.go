@@ -25,7 +25,7 @@ func (s *Server) followSecrets(cfg *config.Config) {
 		}
 		users := s.node.Users()
 		firstWorks := next.Password != cfg.RequirePass && users.Authenticate("default", []byte(cfg.RequirePass)) != nil
-		s.node.ReportSecrets(firstWorks || users.RenewedBesides(next.Password), next.Later != nil)
+		s.node.ReportSecrets(firstWorks || users.RenewedOtherThan(next.Password), next.Later != nil)
 		known = next
 	}
 }

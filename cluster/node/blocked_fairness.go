@@ -160,8 +160,8 @@ func newBlockedHints(log *logState, links clienthints.Links) *blockedHints {
 	return &blockedHints{log: log, board: clienthints.NewBoard(links, log.on.Random())}
 }
 
-// HearHint delivers a frame that another node sent through Ports.Hints. It is safe for concurrent use.
-func (n *Node) HearHint(from [20]byte, frame []byte) {
+// ReceiveHint delivers a frame that another node sent through Ports.Hints. It is safe for concurrent use.
+func (n *Node) ReceiveHint(from [20]byte, frame []byte) {
 	if clienthints.IsForReads(frame) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
 		return

@@ -95,7 +95,7 @@ func (l *readLister) time() (now cache.Millis) {
 func (l *readLister) offer(list []byte) {
 	record := func() {
 		l.queued.Add(-1)
-		l.actor.space.HearReads(l.time(), list)
+		l.actor.space.ReceiveReads(l.time(), list)
 	}
 	if l.queued.Add(1) > mostHeardLists || !l.actor.node.shardRefs[l.actor.owner].Tell(task(record)) {
 		l.queued.Add(-1)

@@ -266,7 +266,7 @@ func TestChildrenKeepToTheLimitOfANodeThatHasNotSplitYet(t *testing.T) {
 	runSealer(t, 1, []string{"--maxmemory-policy", "noeviction"}, func(t *testing.T, w *nodetest.World, c sealer) {
 		full := quota.Report{Limit: 1 << 20, Floor: 1, Protection: config.ProtectsAll, Rows: []quota.Row{{Shard: 0}}}
 		report := func() {
-			require.NoError(t, c.node.HearMemory([20]byte{1}, full.Encode()))
+			require.NoError(t, c.node.ReceiveMemory([20]byte{1}, full.Encode()))
 			w.RunFor(10 * time.Millisecond)
 		}
 		report()

@@ -104,6 +104,6 @@ func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte
 	}
 	list := s.recall.HandleFrame(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)
 	s.recall.resumed = s.recall.resumed || len(list) > 0
-	a.space.HearUses(list, shard, s.recall.asked, n.now())
+	a.space.ReceiveUses(list, shard, s.recall.asked, n.now())
 	a.recallUses()
 }

@@ -57,7 +57,7 @@ func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 				}
 				answer = answer[n:]
 				if v.Kind == resp.KindInt {
-					owner.space.HearIdleTime(call.DB, &call.Keys[0], v.Int, asked)
+					owner.space.ReceiveIdleTime(call.DB, &call.Keys[0], v.Int, asked)
 				}
 			}
 			c.fetchIdleTimes(line, calls[len(batch):])

@@ -61,7 +61,7 @@ func (d *driver) prepareRestart(c *preparation) {
 	left, unlogged := c.limit, d.host.opt.Ports.Unlogged != nil && d.host.opt.Ports.Unlogged()
 	for _, g := range d.groups {
 		// A new snapshot would force a peer that is catching up to start over.
-		helps := g.view.Taking || (g.savesTime(1) || unlogged && g.maySnapshot()) && !g.m.Fills()
+		helps := g.view.Taking || (g.savesTime(1) || unlogged && g.maySnapshot()) && !g.m.IsCatchingUpPeer()
 		if !helps || g.replayCost.snapshot > left {
 			continue
 		}
@@ -96,7 +96,7 @@ func (g *group) stepCall(in *raft.Input) {
 	if !added || g.view.Floor == 0 || !g.savesTime(newReplicaWeight) {
 		return
 	}
-	beginsNow := len(d.cuts.waiting) == 0 && d.cuts.hasRoom(g.replayCost.bytes) && !g.m.Fills()
+	beginsNow := len(d.cuts.waiting) == 0 && d.cuts.hasRoom(g.replayCost.bytes) && !g.m.IsCatchingUpPeer()
 	if beginsNow && !d.room.full {
 		g.requestSnapshot()
 		d.beginCuts()

@@ -128,7 +128,7 @@ func (d *driver) beginCuts() {
 	postponed := 0 // the number of postponed requests at the head of the queue
 	for postponed < len(q.waiting) {
 		w := q.waiting[postponed]
-		if !d.room.urgent && w.group.m.Fills() {
+		if !d.room.urgent && w.group.m.IsCatchingUpPeer() {
 			postponed++
 			continue
 		}

@@ -191,7 +191,7 @@ func (d *driver) advanceSplits() {
 
 func (g *group) advanceSplit() {
 	g.addChildren()
-	legacy, sealed := g.m.Legacy()
+	legacy, sealed := g.m.ChildStart()
 	switch {
 	case sealed && g.bornAt == 0:
 		// Only create children from a durable, committed seal. If the seal were truncated, the parent would reopen
@@ -238,7 +238,7 @@ func (g *group) createChildren(b *raft.Birth) {
 // Unless the children on this node have the parent's state, the replica is kept until a message from a descendant
 // proves that the split included its entries.
 func (g *group) dropUnsealed(ofDescendant raft.Message) {
-	empty, sealed := g.m.Legacy()
+	empty, sealed := g.m.ChildStart()
 	damaged := g.view.Role == raft.Halted
 	born := g.bornAt != 0 || slices.ContainsFunc(g.children, func(child *group) bool { return child.view.Self != 0 })
 	switch {

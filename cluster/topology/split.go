@@ -100,12 +100,12 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 func (t *Topology) Split(shard int) {
 	finer := t.Layout().Fork()
 	finer.Split(shard)
-	*t = t.Refined(finer)
+	*t = t.WithLayout(finer)
 }
 
-// Refined returns a copy of t with the given layout, which must include all of t's splits and may have more. New shards
-// inherit their ancestor's desired replicas and branch.
-func (t *Topology) Refined(finer *cache.Layout) Topology {
+// WithLayout returns a copy of t with the given layout, which must include all of t's splits and may have more. New
+// shards inherit their ancestor's desired replicas and branch.
+func (t *Topology) WithLayout(finer *cache.Layout) Topology {
 	next, coarser := *t, t.Layout()
 	next.layout, next.Shards = finer, make([]Shard, finer.Numbers())
 	for _, shard := range finer.Present() {

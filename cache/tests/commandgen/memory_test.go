@@ -61,7 +61,7 @@ func TestTheHeapStaysNearTheBoundOfAnEntry(t *testing.T) {
 						continue
 					}
 					// Commands take turns with the shapes, but those that claim memory in their group get all.
-					if (i+seed)%len(shapes) == turn || r.Group == group && (&cache.Call{Cmd: r.Command}).Amplifies() {
+					if (i+seed)%len(shapes) == turn || r.Group == group && (&cache.Call{Cmd: r.Command}).NeedsBound() {
 						w.check(r)
 					}
 				}
@@ -145,7 +145,7 @@ func (w *largeValues) check(r *row) {
 
 	replies := w.slicing.requireNearBound(w.t, r.Name+" in a chain", chain)
 	w.undo(w.slicing, chain...)
-	if chain[0].Call(table(), w.other.space.Layout()).Amplifies() {
+	if chain[0].Call(table(), w.other.space.Layout()).NeedsBound() {
 		for i, reply := range w.other.run(w.other.entry(chain)) {
 			require.Equal(w.t, strings.HasPrefix(reply, "-OOM"), strings.HasPrefix(replies[i], "-OOM"),
 				"replicas differ at call %d, %s: %q and %q", i, chain[i], reply, replies[i])

@@ -26,7 +26,7 @@ const (
 // with this byte.
 //
 //	+---+-------------------------+=====================+
-//	| 1 | index in the record (1) | script.LoggedBeside |
+//	| 1 | index in the record (1) | script.LoggedWithoutSource |
 //	+---+-------------------------+=====================+
 const listedMark = 1
 
@@ -162,7 +162,7 @@ func (l *listing) firstOf(c *cache.Call, texts []*script.Source) []byte {
 		return script.Logged(c)
 	}
 	from := len(l.firsts)
-	l.firsts = append(append(l.firsts, listedMark, byte(place)), script.LoggedBeside(c)...)
+	l.firsts = append(append(l.firsts, listedMark, byte(place)), script.LoggedWithoutSource(c)...)
 	return l.firsts[from:]
 }
 

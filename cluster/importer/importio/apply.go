@@ -233,7 +233,7 @@ func (m *importing) replied(job *laneJob, errText string) {
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", errText)
 	case m.skips != nil && m.skips.handleReply(command, errText):
 	case m.stream != nil:
-		err = m.plan.Ended(job.db, command, importer.Result{Fault: errText, Sent: job.queued, Came: m.srv.Node.Now()})
+		err = m.plan.Ended(job.db, command, importer.Result{Fault: errText, Sent: job.queued, Received: m.srv.Node.Now()})
 	case errText != "": // a restore, which has no replication stream
 		err = m.plan.Failed(job.db, command, errText)
 	}

@@ -97,7 +97,7 @@ func (p *Poll) allIn(g raft.Group, branch uint32) bool {
 func (p *Poll) lost(g raft.Group, before *Poll) bool {
 	all := p.standings(g)
 	return before != nil && before.version == p.version && reflect.DeepEqual(before.standings(g), all) &&
-		!raft.Survives(all)
+		!raft.CanElect(all)
 }
 
 // allDissolved reports whether all answering members have dissolved the cluster and stopped all their replicas.

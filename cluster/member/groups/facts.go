@@ -46,8 +46,8 @@ func (f Facts) Led(g raft.Group) bool {
 	return known
 }
 
-// SomeShardUnled reports whether any shard in the topology has no known leader.
-func (f Facts) SomeShardUnled() bool {
+// HasLeaderlessShard reports whether any shard in the topology has no known leader.
+func (f Facts) HasLeaderlessShard() bool {
 	return slices.ContainsFunc(f.Topology.Present(), func(shard int) bool { return !f.Led(Of(shard)) })
 }
 

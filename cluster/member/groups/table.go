@@ -128,7 +128,7 @@ func (t *Table) Show(next *topology.Topology) {
 	for _, shard := range next.Present() {
 		t.noteBegun(Of(shard))
 	}
-	t.shown = next.Refined(t.shown.Layout())
+	t.shown = next.WithLayout(t.shown.Layout())
 }
 
 // noteBegun records that a group exists, which means that all its ancestors have split. It reports whether that is new.

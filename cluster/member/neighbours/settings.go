@@ -53,8 +53,8 @@ func (t *Table) Policy(id raft.NodeID, now time.Duration) (policy string, curren
 	return policy, policy != "" && now < n.settings.until && n.heardLately(now)
 }
 
-// HearSettings records the settings of a known node.
-func (t *Table) HearSettings(from raft.NodeID, values settings.Values, now time.Duration) {
+// ReceiveSettings records the settings of a known node.
+func (t *Table) ReceiveSettings(from raft.NodeID, values settings.Values, now time.Duration) {
 	if n := t.known[from]; n != nil {
 		n.settings = heardSettings{values, now + settingsTTL}
 	}

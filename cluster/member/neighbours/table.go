@@ -95,8 +95,8 @@ func (t *Table) Hear(f groups.Facts, from raft.NodeID, p *Pulse) {
 	}
 }
 
-// HearSentinelPort records a node's sentinel-port setting.
-func (t *Table) HearSentinelPort(from raft.NodeID, port int) { t.Of(from).SentinelPort = port }
+// ReceiveSentinelPort records a node's sentinel-port setting.
+func (t *Table) ReceiveSentinelPort(from raft.NodeID, port int) { t.Of(from).SentinelPort = port }
 
 // AppendClocks appends the clock offsets from recent pulses, in no particular order.
 func (t *Table) AppendClocks(dst []time.Duration, now time.Duration) []time.Duration {

@@ -35,8 +35,8 @@ func (o *Origin) ShareLookups(peers lookups.Peers) {
 	o.exchange = &exchange{peers: peers, timeout: shareTimeout, arrived: make(chan struct{}, 1)}
 }
 
-// HearLookup implements lookups.Sharer.
-func (o *Origin) HearLookup(r *lookups.Result) {
+// ReceiveLookup implements lookups.Sharer.
+func (o *Origin) ReceiveLookup(r *lookups.Result) {
 	x := o.exchange
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -32,7 +32,7 @@ func newSharers() (runner, receiver *sharer) {
 }
 
 func (s *sharer) Role() lookups.Role     { return s.role }
-func (s *sharer) Send(r *lookups.Result) { s.to.origin.HearLookup(r) }
+func (s *sharer) Send(r *lookups.Result) { s.to.origin.ReceiveLookup(r) }
 
 // find resolves a commit with a row for each letter, and returns the letters of its keys, or "all".
 func (s *sharer) find(t *testing.T, stamp uint64, letters string) (keys string) {

@@ -85,7 +85,7 @@ type verification struct {
 // verify runs a round of checks, and calls done with the number of keys checked.
 func (s *Shard) verify(o *originActor, limit int, staleCount int64, done func(keys int)) {
 	e, f := s.engine, &s.loader.following
-	cached := s.space.SomeLoaded(sampledKeys, e.sys.Uint64(), e.now())
+	cached := s.space.SampleLoaded(sampledKeys, e.sys.Uint64(), e.now())
 	keys := f.samples[o.id].Choose(limit, cached, e.sys.Uint64(), func(key []byte) bool { return s.verifiable(o, key) })
 	left := len(keys)
 	if left == 0 {

@@ -181,7 +181,7 @@ func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 	deadline, _ := ctx.Deadline()
 	session := &pgwire.Session{Login: c.login}
 	err = c.run(session, deadline)
-	if reason := session.Lacks(kind); err == nil && reason != "" {
+	if reason := session.Mismatch(kind); err == nil && reason != "" {
 		err = fmt.Errorf("%s, but the URL has target_session_attrs=%s", reason, p.target.Kind)
 	}
 	c.pooled, c.standby, c.server = !session.Direct, session.Standby, session.Server

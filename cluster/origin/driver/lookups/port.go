@@ -13,7 +13,7 @@ const (
 // Peers represents the other nodes of a cluster. Its methods don't block, and are safe for concurrent use.
 type Peers interface {
 	Role() Role
-	// Send passes r to Sharer.HearLookup on the other nodes. Delivery is best effort.
+	// Send passes r to Sharer.ReceiveLookup on the other nodes. Delivery is best effort.
 	Send(r *Result)
 }
 
@@ -21,6 +21,6 @@ type Peers interface {
 type Sharer interface {
 	// ShareLookups must be called before Follow.
 	ShareLookups(Peers)
-	// HearLookup buffers another node's result. It doesn't block, and is safe for concurrent use.
-	HearLookup(*Result)
+	// ReceiveLookup buffers another node's result. It doesn't block, and is safe for concurrent use.
+	ReceiveLookup(*Result)
 }

@@ -63,8 +63,8 @@ func (s *Session) Receive(kind byte, body, out []byte) (answer []byte, done bool
 	return out, kind == kindReady, nil
 }
 
-// Lacks returns why the server doesn't match kind, a target_session_attrs value, or "" if it does.
-func (s *Session) Lacks(kind string) string {
+// Mismatch returns why the server doesn't match kind, a target_session_attrs value, or "" if it does.
+func (s *Session) Mismatch(kind string) string {
 	switch {
 	case kind == "" || kind == "any":
 	case s.Err != nil:
