@@ -53,11 +53,11 @@ func (g *Generator) bulk() (commands []Command) {
 	case 1:
 		commands = []Command{{"del", g.pinned}}
 	}
-	g.series = &series{first: pick(g, 0, 0, 500), span: pick(g, bulkCounts...)}
+	g.series = &series{first: g.pick(0, 0, 500), span: g.pick(bulkCounts...)}
 	r := g.rowWithList()
 	for range 2 + g.rand.IntN(2) {
-		g.series.stride = pick(g, 0, 1, -1)
-		g.series.count = pick(g, g.series.span, g.series.span+1, pick(g, bulkCounts...))
+		g.series.stride = g.pick(0, 1, -1)
+		g.series.count = g.pick(g.series.span, g.series.span+1, g.pick(bulkCounts...))
 		commands = append(commands, g.command(r))
 		if g.oneIn(2) {
 			r = g.rowWithList()
@@ -71,7 +71,7 @@ func (g *Generator) bulk() (commands []Command) {
 // add to a single key.
 func (g *Generator) rowWithList() *row {
 	for {
-		r := pick(g, rows()...)
+		r := g.pick(rows()...)
 		suits := r.Group == g.group || r.Group == generic && r.Has(cache.Deletes)
 		// Each JSON.GET path may return the whole document, so the reply could be gigabytes.
 		if !suits || !slices.ContainsFunc(r.arguments, isList) || r.Name == "json.get" {

@@ -22,8 +22,8 @@ func (g *Generator) renew(key string) []Command {
 		commands = append(commands, Command{"pexpire", key, itoa(1 + g.rand.IntN(10_000))})
 	}
 	weight, life := g.weightKey(), itoa(1+g.rand.IntN(10_000))
-	return append(commands, Command{"del", weight}, pick(g,
-		Command{"set", weight, pick(g, g.score(), g.bytes(g.skewed(600))), "PX", life},
+	return append(commands, Command{"del", weight}, g.pick(
+		Command{"set", weight, g.pick(g.score(), g.bytes(g.skewed(600))), "PX", life},
 		Command{"hsetex", weight, "PX", life, "FIELDS", "1", "field", g.score()}))
 }
 
@@ -41,7 +41,7 @@ func inParts(long Command) (commands []Command) {
 
 // fill returns commands that create key with a value of the current group's type.
 func (g *Generator) fill(key string) []Command {
-	n, stride := pick(g, g.size, 1+g.skewed(g.size)), pick(g, 1, 1, 2)
+	n, stride := g.pick(g.size, 1+g.skewed(g.size)), g.pick(1, 1, 2)
 	each := func(name string, words func(element string) []string) []Command {
 		c := Command{name, key}
 		for i := range n {
@@ -52,7 +52,7 @@ func (g *Generator) fill(key string) []Command {
 	alone := func(element string) []string { return []string{element} }
 	switch g.group {
 	case "string", "bitmap":
-		return []Command{{"set", key, pick(g, g.bytes(g.length), g.bytes(g.skewed(g.length)), g.element())}}
+		return []Command{{"set", key, g.pick(g.bytes(g.length), g.bytes(g.skewed(g.length)), g.element())}}
 	case "hyperloglog":
 		return each("pfadd", alone)
 	case "bloom":
@@ -64,7 +64,7 @@ func (g *Generator) fill(key string) []Command {
 	case "hash":
 		return each("hset", func(field string) []string { return []string{field, g.element()} })
 	case "sorted-set":
-		score := pick(g, g.score, g.score, func() string { return "1" })
+		score := g.pick(g.score, g.score, func() string { return "1" })
 		return each("zadd", func(member string) []string { return []string{score(), member} })
 	case "geo":
 		return each("geoadd", func(member string) []string { return []string{g.degrees(), g.degrees(), member} })

@@ -171,7 +171,7 @@ func (w *largeValues) chain(r *row) (chain []Command) {
 		w.suffix = w.suffixes[i%valueKeys]
 		b := builder{Generator: w.Generator, row: r}
 		for b.words == nil || !r.AllowsArity(len(b.words)) {
-			b.words, b.repeats = strings.Split(r.Name, "|"), pick(w.Generator, 1, 1, valueKeys)
+			b.words, b.repeats = strings.Split(r.Name, "|"), w.pick(1, 1, valueKeys)
 			b.addAll(r.arguments)
 		}
 		call := b.words.Call(table(), w.slicing.space.Layout())

@@ -47,13 +47,13 @@ var moves = map[string][]string{
 
 // mover returns a script that moves data, between random commands that remove some.
 func (g *Generator) mover() Command {
-	put := pick(g, `'RPUSH', 'to', e`, `'ZADD', 'to', 1, e`, `'SADD', 'to', e`, `'HSET', 'to', e, 1`,
+	put := g.pick(`'RPUSH', 'to', e`, `'ZADD', 'to', 1, e`, `'SADD', 'to', e`, `'HSET', 'to', e, 1`,
 		`'XADD', 'to', '*', 'job', e`)
-	text := `local call, n = redis.call, ` + itoa(pick(g, g.size, 1+g.skewed(g.size))) + `
+	text := `local call, n = redis.call, ` + itoa(g.pick(g.size, 1+g.skewed(g.size))) + `
 		local function put(e) if e then call(` + put + `) end end
 		local function each(all) for _, e in ipairs(all or {}) do put(e) end end
 		local function remove() redis.pcall(unpack(ARGV)) end `
-	steps := []string{pick(g, moves[g.group]...), "remove()"}
+	steps := []string{g.pick(moves[g.group]...), "remove()"}
 	g.rand.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	return append(Command{"eval", text + strings.Join(steps, " ") + " return 1", "0"}, g.removal()...)
 }
@@ -61,7 +61,7 @@ func (g *Generator) mover() Command {
 // removal returns a command of the present group that removes data from the key "spare".
 func (g *Generator) removal() Command {
 	for {
-		r := pick(g, rows()...)
+		r := g.pick(rows()...)
 		if r.Group != g.group && !r.Has(cache.Deletes) || r.Flags&cache.DenyOOM != 0 || r.FirstKey != 1 ||
 			!strings.Contains(r.KeyAccess, "delete") {
 			continue
@@ -79,16 +79,16 @@ func TestAScriptThatMovesOrRemovesDataIsNeverEndedAfterAWrite(t *testing.T) {
 	rounds, finished := simtest.Rounds(150), 0
 	for seed := range uint64(rounds) {
 		g, r := New(seed), newReplica(1)
-		g.now, g.textEvery, g.length = startTime, 1, pick(g, 20_000, 3<<20, 5<<20)
-		g.group = pick(g, "list", "list", "list", "sorted-set", "sorted-set", "set", "hash", "stream", "string")
-		g.suffix = g.bytes(pick(g, 200, 1000, 6000, 20_000))
+		g.now, g.textEvery, g.length = startTime, 1, g.pick(20_000, 3<<20, 5<<20)
+		g.group = g.pick("list", "list", "list", "sorted-set", "sorted-set", "set", "hash", "stream", "string")
+		g.suffix = g.bytes(g.pick(200, 1000, 6000, 20_000))
 		g.size = min(max(g.length/len(g.suffix), 2), 10_000) // later elements would add megabytes to the length
 		for _, c := range append(g.fill("from"), g.fill("spare")...) {
 			r.do(0, c...)
 		}
 		eval, changes := g.mover(), r.space.Changes()
 		b := r.entry([]Command{eval})
-		b.First.Bound, b.First.Spare = pick[cache.Mebibytes](g, 1, 1, 2, 3, 8), pick[cache.Mebibytes](g, 0, 0, 20)
+		b.First.Bound, b.First.Spare = g.pick[cache.Mebibytes](1, 1, 2, 3, 8), g.pick[cache.Mebibytes](0, 0, 20)
 		b.Known = true
 		if reply := r.run(b)[0]; reply == ":1" {
 			finished++

@@ -79,12 +79,12 @@ func New(seed uint64) *Generator {
 	all := groups()
 	g.groups = []string{all[seed%uint64(len(all))]}
 	for g.oneIn(2) {
-		g.groups = append(g.groups, pick(g, all...))
+		g.groups = append(g.groups, g.pick(all...))
 	}
-	g.size = pick(g, 10, 150, 600, 1500)
-	g.length = pick(g, 300, 20_000, 100_000, 1_100_000, 1_100_000)
-	g.textEvery = pick(g, 0, 1, 1, 2, 200)
-	g.suffix = g.bytes(pick(g, 0, 0, 0, 120))
+	g.size = g.pick(10, 150, 600, 1500)
+	g.length = g.pick(300, 20_000, 100_000, 1_100_000, 1_100_000)
+	g.textEvery = g.pick(0, 1, 1, 2, 200)
+	g.suffix = g.bytes(g.pick(0, 0, 0, 120))
 	return g
 }
 
@@ -98,7 +98,7 @@ func (g *Generator) Unrelated(now cache.Millis) Step { return g.step(now, "other
 func (g *Generator) Delay() cache.Millis { return cache.Millis(g.skewed(2000)) }
 
 func (g *Generator) step(now cache.Millis, prefix string) (s Step) {
-	g.now, g.prefix, g.group, g.pinned = now, prefix, pick(g, g.groups...), ""
+	g.now, g.prefix, g.group, g.pinned = now, prefix, g.pick(g.groups...), ""
 	if g.oneIn(30) {
 		s.DB = 1
 	}
@@ -152,7 +152,7 @@ func (g *Generator) burst() (commands []Command) {
 // row picks a command. It prefers commands in the current group, and long-running commands that run in time slices.
 func (g *Generator) row() *row {
 	for {
-		r, rarity := pick(g, rows()...), 400
+		r, rarity := g.pick(rows()...), 400
 		switch {
 		case r.Name == "pfselftest": // slow, and uses no keys
 			continue
@@ -211,7 +211,7 @@ func (g *Generator) key(r *row) string {
 	case g.oneIn(8):
 		return g.prefix + "rare:" + strconv.Itoa(g.rand.IntN(8))
 	case g.oneIn(15):
-		return g.keyOf(pick(g, g.groups...))
+		return g.keyOf(g.pick(g.groups...))
 	case r.Name == "lcs": // too slow with large strings
 		return g.weightKey()
 	}
@@ -225,10 +225,10 @@ func (g *Generator) oneIn(n int) bool { return g.rand.IntN(n) == 0 }
 
 // skewed returns a number from 0 to limit. Both small and large results are common.
 func (g *Generator) skewed(limit int) int {
-	return g.rand.IntN(1 + min(limit, pick(g, 3, 3+limit/16, limit)))
+	return g.rand.IntN(1 + min(limit, g.pick(3, 3+limit/16, limit)))
 }
 
 // word picks a word from a space-separated list.
-func (g *Generator) word(list string) string { return pick(g, strings.Fields(list)...) }
+func (g *Generator) word(list string) string { return g.pick(strings.Fields(list)...) }
 
-func pick[T any](g *Generator, from ...T) T { return from[g.rand.IntN(len(from))] }
+func (g *Generator) pick[T any](from ...T) T { return from[g.rand.IntN(len(from))] }

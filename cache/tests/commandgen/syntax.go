@@ -95,7 +95,7 @@ func (g *Generator) command(r *row) Command {
 	}
 	switch {
 	case strings.Contains(r.Syntax, "BYLEX"):
-		b.order = pick(g, "", "BYSCORE", "BYLEX")
+		b.order = g.pick("", "BYSCORE", "BYLEX")
 	case strings.Contains(r.Name, "lex"):
 		b.order = "BYLEX"
 	case strings.Contains(r.Syntax, "min:double"):
@@ -131,7 +131,7 @@ func (b *builder) add(a cache.Argument) {
 		switch a.Type {
 		case "pure-token":
 		case "oneof":
-			b.add(pick(b.Generator, a.Args...))
+			b.add(b.pick(a.Args...))
 		case "block":
 			b.addAll(a.Args)
 		case "key":

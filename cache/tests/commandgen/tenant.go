@@ -65,7 +65,7 @@ func (t *Tenant) Next(now cache.Millis) (batch []Command, full bool) {
 // repeat the same command.
 func (t *Tenant) draw() (commands []Command) {
 	g := t.g
-	g.group = pick(g, g.groups...)
+	g.group = g.pick(g.groups...)
 	if key := g.keyOf(g.group); !t.keys[key] || g.oneIn(10) {
 		return append([]Command{{"del", key}}, g.fill(key)...)
 	}
@@ -79,7 +79,7 @@ func (t *Tenant) draw() (commands []Command) {
 		}
 		calls := 1
 		if r.HasKeys() && r.Flags&cache.Blocking == 0 {
-			calls = pick(g, 1, 1, 5, 40)
+			calls = g.pick(1, 1, 5, 40)
 		}
 		for range calls {
 			commands = append(commands, g.command(r))

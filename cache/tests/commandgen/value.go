@@ -71,7 +71,7 @@ func (b *builder) value(a cache.Argument) string {
 	case a.Type == "double":
 		return b.score()
 	case a.Type == "pattern" && b.row.Scope == cache.ScopePatterns:
-		return pick(b.Generator, "#", "nosort", b.prefix+"weight:*", b.prefix+"weight:*->field")
+		return b.pick("#", "nosort", b.prefix+"weight:*", b.prefix+"weight:*->field")
 	case a.Type == "pattern":
 		return b.word("* *1* ?[0-5]*")
 	}
@@ -100,7 +100,7 @@ func (b *builder) valueInGroup(a cache.Argument) string {
 	case is("sorted-set", "max stop"):
 		return b.bound("-1", "+inf", "+")
 	case is("json", "value") && a.Type == "string":
-		return pick(b.Generator, `1`, `"text"`, `"more"`, `null`, `[1,2]`, `{"n":2}`, b.document(b.skewed(5)))
+		return b.pick(`1`, `"text"`, `"more"`, `null`, `[1,2]`, `{"n":2}`, b.document(b.skewed(5)))
 	case is("stream", "threshold"):
 		return itoa(b.skewed(b.size))
 	case is("stream", "id") && b.row.Name == "xreadgroup" && !b.oneIn(4):
@@ -119,15 +119,15 @@ func (b *builder) valueInGroup(a cache.Argument) string {
 func (b *builder) bound(rank, score, member string) string {
 	switch b.order {
 	case "BYSCORE":
-		return pick(b.Generator, score, b.score(), "("+b.score())
+		return b.pick(score, b.score(), "("+b.score())
 	case "BYLEX":
-		return pick(b.Generator, member, "["+b.element(), "("+b.element())
+		return b.pick(member, "["+b.element(), "("+b.element())
 	}
-	return pick(b.Generator, rank, b.integer(b.size))
+	return b.pick(rank, b.integer(b.size))
 }
 
 // integer returns a number from -limit to limit, which is usually positive.
-func (g *Generator) integer(limit int) string { return itoa(g.skewed(limit) * pick(g, 1, 1, 1, -1)) }
+func (g *Generator) integer(limit int) string { return itoa(g.skewed(limit) * g.pick(1, 1, 1, -1)) }
 
 func (g *Generator) score() string {
 	if g.oneIn(10) {

@@ -95,7 +95,7 @@ func (c *client) call(ctx context.Context, r request) (header http.Header, err e
 
 // callXML is like call, but decodes an XML reply. T's XMLName field makes the decoder reject any other document, such
 // as a web server's HTML page.
-func callXML[T listing | uploads | begun | completed](ctx context.Context, c *client, r request) (reply T, err error) {
+func (c *client) callXML[T listing | uploads | begun | completed](ctx context.Context, r request) (reply T, err error) {
 	err = c.retry(ctx, r, func() error {
 		_, body, err := c.exchange(ctx, r)
 		if err != nil {

@@ -57,7 +57,7 @@ func (s *s3Store) Search(ctx context.Context, suffix string) (found string) {
 func (s *s3Store) list(ctx context.Context, query url.Values, visit func(key string) (done bool)) error {
 	r := request{method: http.MethodGet, query: query}
 	for range maxPages {
-		page, err := callXML[listing](ctx, s.client, r)
+		page, err := s.client.callXML[listing](ctx, r)
 		if err != nil || slices.ContainsFunc(page.Keys, visit) || !page.IsTruncated {
 			return err
 		}

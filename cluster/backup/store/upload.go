@@ -117,7 +117,7 @@ func (u *upload) Write(b []byte) (written int, err error) {
 func (u *upload) sendPart() error {
 	if u.id == "" {
 		r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploads": {""}}, encrypted: true}
-		reply, err := callXML[begun](u.ctx, u.client, r)
+		reply, err := u.client.callXML[begun](u.ctx, r)
 		if err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func (u *upload) complete() error {
 	body, _ := xml.Marshal(completion{Parts: u.parts}) // marshaling numbers and strings cannot fail
 	r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploadId": {u.id}}, body: body}
 	err = u.proceed(r, func(r request) error {
-		_, err := callXML[completed](u.ctx, u.client, r)
+		_, err := u.client.callXML[completed](u.ctx, r)
 		return err
 	})
 	if err != nil && u.exists(size) {
@@ -197,13 +197,13 @@ func (u *upload) exists(size int64) bool {
 func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 	r := request{method: http.MethodGet, query: url.Values{"uploads": {""}, "prefix": {s.prefix}}}
 	for i := range maxPages {
-		page, err := callXML[uploads](ctx, s.client, r)
+		page, err := s.client.callXML[uploads](ctx, r)
 		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
 			// The empty listing may be wrong, because MinIO treats the prefix as a whole key. Ask again without a
 			// prefix, for which MinIO lists all uploads in one page. Other stores may reject that request, since our
 			// permissions may cover only the prefix, so a rejection is not an error.
 			r.query.Del("prefix")
-			page, err = callXML[uploads](ctx, s.client, r)
+			page, err = s.client.callXML[uploads](ctx, r)
 			refused, ok := errors.AsType[*s3Error](err)
 			if ok && refused.status < http.StatusInternalServerError && !temporary(err) {
 				return nil

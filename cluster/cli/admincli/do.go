@@ -70,11 +70,11 @@ func movedTo(reply resp.Value) (address string, moved bool) {
 // bracketed returns an address from a server in the form that net.Dial accepts. An IPv6 host may or may not be in
 // brackets, depending on the server's release.
 func bracketed(address string) string {
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 0 {
+	host, port, ok := strings.CutLast(address, ":")
+	if !ok {
 		return address
 	}
-	return net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
+	return net.JoinHostPort(strings.Trim(host, "[]"), port)
 }
 
 // doAt authenticates, runs the command, and closes the connection.

@@ -22,8 +22,8 @@ func HideOthers(info string) string {
 	sumLine := -1
 	for line := range strings.Lines(info) {
 		rest, isCount := strings.CutPrefix(line, start)
-		end := strings.LastIndex(rest, middle)
-		if !isCount || end < 0 || slices.Contains(own, rest[:end]) {
+		code, figure, hasCount := strings.CutLast(rest, middle)
+		if !isCount || !hasCount || slices.Contains(own, code) {
 			lines = append(lines, line)
 			continue
 		}
@@ -31,7 +31,7 @@ func HideOthers(info string) string {
 			sumLine = len(lines)
 			lines = append(lines, "")
 		}
-		count, _ := strconv.ParseInt(strings.TrimSpace(rest[end+len(middle):]), 10, 64)
+		count, _ := strconv.ParseInt(strings.TrimSpace(figure), 10, 64)
 		sum += count
 		lines[sumLine] = start + "other" + middle + strconv.FormatInt(sum, 10) + "\r\n"
 	}

@@ -78,7 +78,7 @@ func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte
 
 // probe runs a one-row query with NULL parameters. It decodes the first column as JSON, and returns the number of other
 // columns.
-func probe[T any](m *monitor, sql string, parameters int) (result T, others int, err error) {
+func (m *monitor) probe[T any](sql string, parameters int) (result T, others int, err error) {
 	rows, err := m.runSandboxed(&pgwire.Query{SQL: sql, Args: make([]pgwire.Arg, parameters)})
 	if err != nil || len(rows) != 1 || len(rows[0]) == 0 {
 		return result, 0, cmp.Or(err, fmt.Errorf("the server sent %d rows; want one with columns", len(rows)))
@@ -97,7 +97,7 @@ func (m *monitor) checkDepends(o *driver.Origin, tables []catalog.Table) error {
 	if err := catalog.CheckDependencies(tables); err != nil {
 		return err
 	}
-	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, numWildcards(o)), numWildcards(o))
+	reads, _, err := m.probe[catalog.Reads](catalog.ReadsQuery(s.Get, numWildcards(o)), numWildcards(o))
 	if err != nil {
 		return fmt.Errorf("find the tables of get: %w", err)
 	}
@@ -118,14 +118,14 @@ func (m *monitor) checkDepends(o *driver.Origin, tables []catalog.Table) error {
 // keyTypesOf returns the types of the n wildcard values that dependency d produces for a key.
 func (m *monitor) keyTypesOf(d config.Dependency, n int) (types []catalog.KeyType, err error) {
 	if d.Query != "" {
-		types, columns, err := probe[[]catalog.KeyType](m, catalog.ResultQuery(d.Query, n), len(d.Columns))
+		types, columns, err := m.probe[[]catalog.KeyType](catalog.ResultQuery(d.Query, n), len(d.Columns))
 		if err == nil && columns != n {
 			err = fmt.Errorf("the query returns %d columns; want one for each star of the pattern", columns)
 		}
 		return types, err
 	}
 	for _, column := range d.Columns {
-		keyType, err := ask[catalog.KeyType](m, catalog.ColumnQuery, d.Table, column)
+		keyType, err := m.ask[catalog.KeyType](catalog.ColumnQuery, d.Table, column)
 		if err != nil {
 			return nil, err
 		}

@@ -145,7 +145,7 @@ func (m *monitor) analyze(sql string, parameters int) (a analysis, err error) {
 		return a, err
 	}
 	tree := querytree.Parse(talk.Details)
-	a.names, err = ask[querytree.Names](m, querytree.NamesQuery, append(tree.OIDs(), a.schema.OIDs)...)
+	a.names, err = m.ask[querytree.Names](querytree.NamesQuery, append(tree.OIDs(), a.schema.OIDs)...)
 	a.Analysis = tree.Analyze(&a.schema, &a.names)
 	return a, err
 }

@@ -73,7 +73,7 @@ func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 
 // suitableServer describes the server, and returns an error if its WAL cannot be followed.
 func (m *monitor) suitableServer() (*catalog.Server, error) {
-	server, err := ask[catalog.Server](m, catalog.ServerQuery, "")
+	server, err := m.ask[catalog.Server](catalog.ServerQuery, "")
 	if err = cmp.Or(err, server.Check()); err == nil && server.FreeSlots <= 0 {
 		err = catalog.ErrNoSlot
 	}
@@ -89,7 +89,7 @@ func (m *monitor) suitableServer() (*catalog.Server, error) {
 // checkSenders returns an error if our stream would take a WAL sender or slot that another replication client needs.
 // slot names the stream's slot, or is "" if the stream has yet to start.
 func (m *monitor) checkSenders(slot string) error {
-	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
+	senders, err := m.ask[catalog.Senders](catalog.SendersQuery, slot)
 	if err != nil {
 		// Ignore the error unless the connection has failed: a server that hides its senders can still be followed.
 		return m.broken
@@ -173,7 +173,7 @@ func (s *logSource) start(f *driver.Feed) error {
 }
 
 func (s *logSource) checkSlot() error {
-	server, err := ask[catalog.Server](s.monitor, catalog.ServerQuery, s.slot)
+	server, err := s.monitor.ask[catalog.Server](catalog.ServerQuery, s.slot)
 	return cmp.Or(err, server.CheckSlot(), s.checkSenders(s.slot))
 }
 
@@ -213,5 +213,5 @@ func (s *logSource) Mark(token string) (refused, err error) {
 
 // Flushed implements driver.Source.
 func (s *logSource) Flushed() (uint64, error) {
-	return ask[uint64](s.monitor, "SELECT pg_current_wal_flush_lsn() - '0/0'")
+	return s.monitor.ask[uint64]("SELECT pg_current_wal_flush_lsn() - '0/0'")
 }

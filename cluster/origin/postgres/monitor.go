@@ -94,7 +94,7 @@ func onlyValue(rows [][][]byte) (string, error) {
 }
 
 // ask decodes the result of a single-value query, which is JSON or a number.
-func ask[T any](m *monitor, sql string, args ...string) (result T, err error) {
+func (m *monitor) ask[T any](sql string, args ...string) (result T, err error) {
 	text, err := m.text(sql, args...)
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &result)
@@ -153,5 +153,5 @@ func (m *monitor) Horizon(o *driver.Origin) (uint64, error) {
 	if !m.conn.mayUseStandby(o) {
 		return 0, nil
 	}
-	return ask[uint64](m, "SELECT pg_current_wal_insert_lsn() - '0/0' FROM txid_current()")
+	return m.ask[uint64]("SELECT pg_current_wal_insert_lsn() - '0/0' FROM txid_current()")
 }

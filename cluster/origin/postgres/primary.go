@@ -32,7 +32,7 @@ func (l lineage) excludes(standby lineage) bool {
 // askLineage sets c.lineage. It returns an error only if the connection has failed.
 func (c *conn) askLineage() error {
 	m := newMonitor(c)
-	c.lineage, _ = ask[lineage](m, lineageQuery)
+	c.lineage, _ = m.ask[lineage](lineageQuery)
 	return m.broken
 }
 

@@ -80,7 +80,7 @@ func (s *logSource) watches() *pgoutput.Tables {
 
 // describe describes the server and o's tables. It returns the tables even if the server rejects o's statements.
 func (m *monitor) describe(o *driver.Origin) (server catalog.Server, tables []catalog.Table, err error) {
-	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
+	if server, err = m.ask[catalog.Server](catalog.ServerQuery, ""); err != nil {
 		return server, nil, err
 	}
 	tables, err = m.describeTables(o)
@@ -93,7 +93,7 @@ func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err 
 		return nil, err
 	}
 	for _, d := range m.followed(o) {
-		t, err := ask[catalog.Table](m, catalog.TableQuery, d.Table)
+		t, err := m.ask[catalog.Table](catalog.TableQuery, d.Table)
 		if err != nil {
 			return nil, err
 		}

@@ -49,7 +49,7 @@ func askLoader[T any](o *driver.Origin, ask func(*monitor) (T, error)) (result T
 
 // adoptPath sets the monitor's search_path for queries about o. It rereads the loads' path if that may have changed.
 func (m *monitor) adoptPath(o *driver.Origin) error {
-	ours, err := ask[session](m, sessionQuery)
+	ours, err := m.ask[session](sessionQuery)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (m *monitor) adoptPath(o *driver.Origin) error {
 	m.loaders[o.Settings.URL] = theirs
 	began := time.Now()
 	if (theirs.Defaults != ours.Defaults || theirs.Reloaded != ours.Reloaded) && began.After(theirs.retry) {
-		s, err := askLoader(o, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
+		s, err := askLoader(o, func(loader *monitor) (session, error) { return loader.ask[session](sessionQuery) })
 		if theirs.err = err; err == nil {
 			theirs.session = session{s.Path, s.Defaults, ours.Reloaded}
 		} else { // back off, so that an unresponsive server doesn't stall the feed's other origins
@@ -115,7 +115,7 @@ func (m *monitor) compareTables(o *driver.Origin) error {
 		get, stars = "SELECT FROM "+o.Settings.Table, 0
 	}
 	relations := func(of *monitor) ([]string, error) {
-		reads, _, err := probe[catalog.Reads](of, catalog.ReadsQuery(get, stars), stars)
+		reads, _, err := of.probe[catalog.Reads](catalog.ReadsQuery(get, stars), stars)
 		return reads.Paths(), err
 	}
 	ours, err := relations(m)

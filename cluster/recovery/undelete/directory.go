@@ -125,7 +125,7 @@ func (d *dataDir) do(operation func(vfs.Disk) error) error {
 }
 
 // get is like do, for an operation that returns a result.
-func get[T any](d *dataDir, operation func(vfs.Disk) (T, error)) (result T, err error) {
+func (d *dataDir) get[T any](operation func(vfs.Disk) (T, error)) (result T, err error) {
 	err = d.do(func(disk vfs.Disk) error {
 		result, err = operation(disk)
 		return err
@@ -134,23 +134,23 @@ func get[T any](d *dataDir, operation func(vfs.Disk) (T, error)) (result T, err 
 }
 
 func (d *dataDir) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	return get(d, func(disk vfs.Disk) (vfs.File, error) { return disk.Open(name, mode) })
+	return d.get(func(disk vfs.Disk) (vfs.File, error) { return disk.Open(name, mode) })
 }
 
 func (d *dataDir) OpenNew(name, model string) (vfs.File, error) {
-	return get(d, func(disk vfs.Disk) (vfs.File, error) { return disk.OpenNew(name, model) })
+	return d.get(func(disk vfs.Disk) (vfs.File, error) { return disk.OpenNew(name, model) })
 }
 
 func (d *dataDir) List(dir string) ([]vfs.Info, error) {
-	return get(d, func(disk vfs.Disk) ([]vfs.Info, error) { return disk.List(dir) })
+	return d.get(func(disk vfs.Disk) ([]vfs.Info, error) { return disk.List(dir) })
 }
 
 func (d *dataDir) Stat(name string) (vfs.Info, error) {
-	return get(d, func(disk vfs.Disk) (vfs.Info, error) { return disk.Stat(name) })
+	return d.get(func(disk vfs.Disk) (vfs.Info, error) { return disk.Stat(name) })
 }
 
 func (d *dataDir) Lock(name string) (func() error, error) {
-	return get(d, func(disk vfs.Disk) (func() error, error) { return disk.Lock(name) })
+	return d.get(func(disk vfs.Disk) (func() error, error) { return disk.Lock(name) })
 }
 
 func (d *dataDir) RemoveAbandoned(name string) error {
