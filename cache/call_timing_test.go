@@ -17,7 +17,7 @@ func (tc *testClient) timedCalls(lines string) (names string, looks int) {
 		looks++
 		return time.Duration(looks) * time.Second
 	}
-	for _, line := range strings.Split(lines, "/") {
+	for line := range strings.SplitSeq(lines, "/") {
 		args := bytes.Fields([]byte(line))
 		b.Add(tc.call(tc.table.Resolve(args, &b.Reply), args, nil))
 	}

@@ -211,7 +211,7 @@ func jsonCall(t testing.TB, line string) (*testClient, *Call) {
 	tc.do("JSON.SET", "k", "$", doc)
 	tc.do("SET", "text", doc)
 	var args [][]byte
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		args = append(args, []byte(strings.ReplaceAll(word, "DOC", doc)))
 	}
 	return tc, tc.call(tc.table.Find(args), args, new(resp.Reply))

@@ -1,5 +1,7 @@
 package cache
 
+import "slices"
+
 import "bytes"
 
 // PatternsOutside returns "BY" or "GET" if that option may refer to keys outside the sorted key's slot, and ""
@@ -15,10 +17,8 @@ func (c *Command) PatternsOutside(l *Layout, args [][]byte) string {
 	if outside(r.by) {
 		return "BY"
 	}
-	for _, pattern := range r.get {
-		if outside(pattern) {
-			return "GET"
-		}
+	if slices.ContainsFunc(r.get, outside) {
+		return "GET"
 	}
 	return ""
 }

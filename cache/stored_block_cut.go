@@ -38,7 +38,7 @@ type BlockSource struct {
 // empty returns a block without content, which reuses b's memory.
 func (b *itemBlock) empty() itemBlock {
 	clear(b.Dictionaries)
-	return itemBlock{Block: dictsnapshot.Block{Dictionaries: b.Dictionaries[:0], Body: b.Body[:0]}}
+	return itemBlock{Dictionaries: b.Dictionaries[:0], Body: b.Body[:0]}
 }
 
 // Block reports whether the items include a block, which a Cursor does not visit. If so, it also returns a cursor that

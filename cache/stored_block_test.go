@@ -273,7 +273,7 @@ func TestMalformedBlocksFailTheLoad(t *testing.T) {
 // No block crashes a reader, and one that a server loads has the same keys as its standard form.
 func FuzzBlocks(f *testing.F) {
 	for form, raw := range pieceOfEachForm(f)[:dictsnapshot.List] {
-		plain := dictsnapshot.Record{Key: []byte("plain"), Piece: dictsnapshot.Piece{Bytes: []byte("12")}}
+		plain := dictsnapshot.Record{Key: []byte("plain"), Bytes: []byte("12")}
 		f.Add(blockValue(nil, recordOf(dictsnapshot.Form(form), raw), plain))
 		f.Add(blockValue(func(b *dictsnapshot.Block) { b.Dictionaries = nil }, plain))
 	}

@@ -36,7 +36,7 @@ type useClock struct {
 
 func (st *store) useClock(now Millis) useClock {
 	if st.lhd == nil {
-		return useClock{UseTime: UseTime{At: now}}
+		return useClock{At: now}
 	}
 	model := st.lhd.shared
 	return useClock{UseTime{At: now, TickMillis: uint32(model.tickMillis.load())}, model, model.tick()}

@@ -31,11 +31,11 @@ func TestGatherHasAResponseForEachNode(t *testing.T) {
 	assert.Empty(t, got, "one answer is missing")
 	asked["well"](first, answer{Member: true}, nil)
 	assert.Equal(t, []response{
-		{to: nodes[0], from: first, answer: answer{Member: true}},
+		{to: nodes[0], from: first, Member: true},
 		{to: nodes[1], err: errAbsent},
 		{to: nodes[2], err: io.EOF},
 		{to: nodes[3], from: stranger, err: errOtherNode},
-		{to: nodes[4], from: stranger, answer: answer{Free: true}},
+		{to: nodes[4], from: stranger, Free: true},
 	}, got)
 }
 

@@ -99,7 +99,7 @@ func (a *memberActor) withoutPreview(users *acl.Users, stored []topology.Text) *
 	}
 	var undo []topology.TextChange
 	for _, name := range a.userEdits.previewed {
-		c := topology.TextChange{Text: topology.Text{Name: name}}
+		c := topology.TextChange{Name: name}
 		switch at := slices.IndexFunc(stored, func(t topology.Text) bool { return t.Name == name }); {
 		case at >= 0:
 			c.Text = stored[at]

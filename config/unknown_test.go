@@ -61,8 +61,8 @@ func TestAVariableThatIsCloseToASettingPreventsStartup(t *testing.T) {
 func TestVariablesOfOtherProgramsAreHarmless(t *testing.T) {
 	env := strings.Fields("DUVA_HOME=/h DUVA_NAME=n DUVA_TAG=2 DUVA_VERSION=2 DUVA_UID=1 DUVA_DB=0 DUVA_ENV=prod " +
 		"DUVA_IMAGE=i DUVA_TLS=false DUVA_URL=redis://h DUVA_HOST=redis://h")
-	for _, service := range strings.Fields("DUVA DUVA_HTTP DUVA_TLS DUVA_CLUSTER DUVA_0 DUVA_USER DUVA_S REDIS") {
-		for _, variable := range strings.Fields("SERVICE_HOST=10.0.0.1 SERVICE_PORT=6379 SERVICE_PORT_TLS=6380 " +
+	for service := range strings.FieldsSeq("DUVA DUVA_HTTP DUVA_TLS DUVA_CLUSTER DUVA_0 DUVA_USER DUVA_S REDIS") {
+		for variable := range strings.FieldsSeq("SERVICE_HOST=10.0.0.1 SERVICE_PORT=6379 SERVICE_PORT_TLS=6380 " +
 			"PORT=tcp://10.0.0.1:6379 PORT_6379_TCP=tcp://[fd00::1]:6379 PORT_6379_TCP_PROTO=tcp " +
 			"PORT_16379_UDP_PORT=16379 PORT_6379_TCP_ADDR=10.0.0.1") {
 			env = append(env, service+"_"+variable)

@@ -38,8 +38,8 @@ func Lower(b byte) byte {
 
 // UntilZero returns the part of arg that Redis sees when it treats the argument as a C string.
 func UntilZero(arg []byte) []byte {
-	if end := bytes.IndexByte(arg, 0); end >= 0 {
-		return arg[:end]
+	if before, _, ok := bytes.Cut(arg, []byte{0}); ok {
+		return before
 	}
 	return arg
 }

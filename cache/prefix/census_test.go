@@ -67,7 +67,7 @@ func TestAPrefixKeepsItsCountsWhenItsKeysHaveLeft(t *testing.T) {
 	events.Add([]byte("code:1"), Counts{Expiries: 100})
 	c.Count(&events)
 	rows := renew(c, map[string]int{"cart:": 100}).Rows()
-	assert.Contains(t, rows, Row{"code:", Figures{Counts: Counts{Expiries: 100}}})
+	assert.Contains(t, rows, Row{"code:", Figures{Expiries: 100}})
 }
 
 func TestTheSmallestPrefixesAreSmallUpToAFifthOfTheMemory(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 // libraryWith returns a library with one function. It cannot run.
 func libraryWith(name, function string) *Library {
-	return &Library{Name: name, Text: name + function, Functions: []*Function{{Script: Script{Digest: function}}}}
+	return &Library{Name: name, Text: name + function, Functions: []*Function{{Digest: function}}}
 }
 
 func TestAChangeDoesNotCopyAllLibraries(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"duva/cache"
 	"duva/resp"
@@ -70,12 +71,13 @@ func (set questionSet) has(place int) bool { return set&(1<<place) != 0 }
 // it. It defines "answers", which returns a key's answers to the first count questions in RESP, or nil if one is too
 // long or an error.
 func questionFunctions() string {
-	text := "local reads = {}\n"
+	var text strings.Builder
+	text.WriteString("local reads = {}\n")
 	// With a computed command name, the script would count as one that writes.
 	for _, name := range slices.Sorted(maps.Keys(kindOfReads)) {
-		text += fmt.Sprintf("function reads.%s(...) return redis.pcall('%[1]s', ...) end\n", name)
+		fmt.Fprintf(&text, "function reads.%s(...) return redis.pcall('%[1]s', ...) end\n", name)
 	}
-	return text + fmt.Sprintf(`local questions, at = {}, 2
+	return text.String() + fmt.Sprintf(`local questions, at = {}, 2
 for i = 1, ARGV[1] do
 	questions[i] = {unpack(ARGV, at + 1, at + ARGV[at])}
 	at = at + ARGV[at] + 1
@@ -103,11 +105,12 @@ end
 // sizeFunctions returns Lua code that defines "large", which reports whether a key is big enough for questions to pay
 // off. It counts elements first, because MEMORY USAGE is slower on large values.
 func sizeFunctions() string {
-	text := "local sizes = {}\n"
+	var text strings.Builder
+	text.WriteString("local sizes = {}\n")
 	for _, kind := range slices.Sorted(maps.Keys(sizeReads)) {
-		text += fmt.Sprintf("sizes.%s = reads.%s\n", kind, sizeReads[kind])
+		fmt.Fprintf(&text, "sizes.%s = reads.%s\n", kind, sizeReads[kind])
 	}
-	return text + fmt.Sprintf(`local function bytes(key, kind)
+	return text.String() + fmt.Sprintf(`local function bytes(key, kind)
 	return kind == 'string' and redis.call('strlen', key) or redis.call('memory', 'usage', key)
 end
 local function large(key, kind) return sizes[kind] and sizes[kind](key) > %d or bytes(key, kind) > %d end

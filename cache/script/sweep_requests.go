@@ -155,11 +155,12 @@ const (
 // writeFunctions returns Lua code for a table with one function per write. If the script computed command names
 // instead, the node might have to collect server state for it; see Needs.
 func writeFunctions() string {
-	text := "local writes = {}\n"
+	var text strings.Builder
+	text.WriteString("local writes = {}\n")
 	for _, name := range repeatableWrites {
-		text += fmt.Sprintf("writes.%s = function(...) return redis.pcall('%[1]s', ...) end\n", name)
+		fmt.Fprintf(&text, "writes.%s = function(...) return redis.pcall('%[1]s', ...) end\n", name)
 	}
-	return text
+	return text.String()
 }
 
 type requestKind uint8

@@ -29,7 +29,7 @@ func (m *countingMemory) At(block uint32) []byte {
 var wholeNode = [][]byte{[]byte("data"), make([]byte, 2200)}
 
 func TestCountingRadixNodesReadsLittleMoreOfALongStream(t *testing.T) {
-	m := &countingMemory{memory: memory{blocks: [][]byte{nil}}}
+	m := &countingMemory{blocks: [][]byte{nil}}
 	v := types.NewStore(m, crc32.ChecksumIEEE, crc32.ChecksumIEEE).Open(nil)
 	s, _ := Open(&v, nil)
 	s.Create()

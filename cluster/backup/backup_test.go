@@ -120,7 +120,7 @@ func TestNothingExpiresUnlessTheNewBackupIsTheNewestInTheListing(t *testing.T) {
 	c, keep := NewCatalog(h.files), Retention{Newest: 1}
 	require.Equal(t, []Name{first}, c.Expired(h.last, keep))
 	for _, name := range []Name{first, c.Next(ours, hour(3), 7)} {
-		assert.Empty(t, c.Expired(Manifest{Content: Content{File: name.Data()}}, keep), name)
+		assert.Empty(t, c.Expired(Manifest{File: name.Data()}, keep), name)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestOnlyItsOwnManifestDescribesAFile(t *testing.T) {
-	text, err := json.Marshal(Manifest{Content: Content{File: "a&b.rdb"}})
+	text, err := json.Marshal(Manifest{File: "a&b.rdb"})
 	require.NoError(t, err)
 	assert.True(t, Describes("a&b.rdb", text))
 	assert.True(t, Describes("a&b.rdb", text[:len(text)-9]), "damage must stop a start, and not drop the users")

@@ -27,7 +27,7 @@ func (c *Client) logAudit() {
 // rejected or failed.
 func (c *Client) AuditRequest(path, request string, outcome auditlog.Outcome, status int) {
 	r := auditlog.Record{
-		Kind:    auditlog.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()},
+		Action: path, Outcome: outcome, User: c.sess.User().Name(),
 		Command: request,
 	}
 	if status != 0 {

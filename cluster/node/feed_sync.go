@@ -41,21 +41,21 @@ const (
 )
 
 var syncCommands = []command{
-	{run: syncDump, Command: cache.Command{Name: "sync", Flags: syncFlags, Group: "server", Since: "1.0.0",
+	{run: syncDump, Name: "sync", Flags: syncFlags, Group: "server", Since: "1.0.0",
 		Complexity: "O(N) where N is the total number of keys in all databases",
 		Traits:     trait.ThisNode | trait.Audited,
-		Summary:    "Sends a dump and closes the connection, for redis-cli --rdb."}},
-	{run: psync, Command: cache.Command{Name: "psync", Flags: syncFlags, Group: "server", Since: "2.8.0",
+		Summary:    "Sends a dump and closes the connection, for redis-cli --rdb."},
+	{run: psync, Name: "psync", Flags: syncFlags, Group: "server", Since: "2.8.0",
 		Complexity: "O(N) where N is the total number of keys, for a full sync",
 		Traits:     trait.ThisNode | trait.Audited,
 		Summary:    "Sends the keys and all later writes to a replica, such as Redis after REPLICAOF.",
-		Syntax:     "replicationid offset:integer [FAILOVER]"}},
-	{run: replconf, Command: cache.Command{Name: "replconf",
+		Syntax:     "replicationid offset:integer [FAILOVER]"},
+	{run: replconf, Name: "replconf",
 		Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.AllowBusy,
 		Group: "server", Since: "3.0.0", Complexity: "O(1)",
 		Traits:  trait.ThisNode,
 		Summary: "Describes a replica, or sets the form and content of the dump that SYNC sends.",
-		Syntax:  "[option value [option value ...]]"}},
+		Syntax:  "[option value [option value ...]]"},
 }
 
 // replconf implements REPLCONF [option value ...].

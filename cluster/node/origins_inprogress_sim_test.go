@@ -28,7 +28,7 @@ func (s *busyService) Store(_ string, _, _ uint64, writes []origin.Write, done f
 		s.silent = false
 		done(0, origin.Unanswered{Reason: errors.New("no answer")})
 	case value == "old" && s.busy:
-		done(0, origin.WebConflict{Refused: origin.Refused{Reason: "409 Conflict"}})
+		done(0, origin.WebConflict{Reason: "409 Conflict"})
 	default:
 		s.values = append(s.values, value)
 		done(-1, nil)

@@ -220,12 +220,12 @@ func (a *nodeActor) beginSync() {
 
 // waitDiskCommands defines WAITAOF. It requires feature level 4, because nodes send it to each other.
 var waitDiskCommands = []command{
-	{run: waitForDisks, Command: cache.Command{Name: "waitaof",
+	{run: waitForDisks, Name: "waitaof",
 		Categories: cache.CategoryConnection | cache.CategoryBlocking,
 		Group:      "generic", Since: "7.2.0", Level: 4,
 		Complexity: "O(1)", Syntax: "numlocal:integer numreplicas:integer timeout:integer",
-		Tips:    "request_policy:all_shards response_policy:agg_min",
-		Traits:  trait.AllShards | trait.Inspects,
-		Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."},
+		Tips:     "request_policy:all_shards response_policy:agg_min",
+		Traits:   trait.AllShards | trait.Inspects,
+		Summary:  "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes.",
 		inScript: waitForDisksInScript},
 }

@@ -29,8 +29,8 @@ func TestAllWritesBeforeOneThatFailsArrive(t *testing.T) { // origin:O9
 func TestTheNextWriteOfAKeyHasTheFieldsOfARefusedOne(t *testing.T) {
 	b := backlogOf("")
 	for _, fields := range []string{"a b", "b c", "d"} {
-		w := Write{Key: Key{Name: []byte("k"), Stars: [][]byte{[]byte("k")}}, Fields: [][]byte{}, Partial: true, Changed: bytes.Fields([]byte(fields))}
-		b.Add(Owed{Effect: Effect{Write: w}})
+		w := Write{Name: []byte("k"), Stars: [][]byte{[]byte("k")}, Fields: [][]byte{}, Partial: true, Changed: bytes.Fields([]byte(fields))}
+		b.Add(Owed{Write: w})
 	}
 	assert.Empty(t, b.Refuse(1, 1, "no"))
 	assert.Equal(t, bytes.Fields([]byte("b c a")), b.First().Changed)

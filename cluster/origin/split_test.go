@@ -35,7 +35,7 @@ func (w *splitWorld) write(s *splitShard) {
 	if s.leader == 0 || w.IntN(3) == 0 {
 		s.Lead(w.Uint64(), 0)
 	}
-	s.Add(Owed{Effect: Effect{Write: Write{Key: Key{Name: []byte(key)}, Value: []byte(value)}}})
+	s.Add(Owed{Name: []byte(key), Value: []byte(value)})
 }
 
 func (w *splitWorld) store(name, from, to uint64, writes []Write) error {
@@ -144,7 +144,7 @@ func TestAChildKeepsTheWritesOfDifferentCommandsApart(t *testing.T) {
 	b := NewBacklog()
 	b.Lead(1, 0)
 	for i, key := range []string{"a", "b", "a", "b", "a"} {
-		b.Add(Owed{Effect: Effect{Write: Write{Key: Key{Name: []byte(key)}}}, Joined: i > 1})
+		b.Add(Owed{Name: []byte(key), Joined: i > 1})
 	}
 	var joined []bool
 	for _, u := range b.Part(1, func(key []byte) bool { return key[0] == 'a' }).Unsent(1, b.Last) {

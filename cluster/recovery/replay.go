@@ -67,8 +67,7 @@ func (r *recovery) rebuildAsFarAsPossible(p plan, route route) (*rebuilt, error)
 			return shard, nil
 		}
 	}
-	var fatal *node.EntryError
-	if errors.As(err, &fatal) {
+	if fatal, ok := errors.AsType[*node.EntryError](err); ok {
 		r.problem("slots %s are missing their last %d entries, because %v", p.slots, route.final().last-fatal.Index+
 			1, err)
 		return r.rebuild(p, route.upTo(fatal.Index-1), r.shape)
@@ -83,7 +82,7 @@ func (r *recovery) rebuild(p plan, route route, shape node.Shape) (*rebuilt, err
 	if err != nil {
 		return nil, err
 	}
-	s := &rebuilt{Offline: offline, row: row{shard: p.shard, slots: p.slots, from: route.final().dir.path}}
+	s := &rebuilt{Offline: offline, shard: p.shard, slots: p.slots, from: route.final().dir.path}
 	if err := r.follow(s, route); err != nil {
 		s.Close()
 		return nil, err

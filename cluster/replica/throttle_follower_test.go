@@ -12,7 +12,7 @@ import (
 // and after two seconds a peer begins to receive a message in each millisecond.
 func throttledRate(l raft.Laggard, b backlog, m raft.Message) (rate int) {
 	var p followerThrottle
-	write := &submitted{Proposal: raft.Proposal{Data: make([]byte, 100_000)}}
+	write := &submitted{Data: make([]byte, 100_000)}
 	for now := second; now < 20*second; now += raft.Millisecond {
 		if now < 3*second {
 			p.follow(now, raft.Laggard{}, b)

@@ -134,13 +134,14 @@ func LogFiles() string {
 
 // Table returns Files as a Markdown table.
 func Table() string {
-	text := "| file | written by | part of the log | content |\n|---|---|---|---|\n"
+	var text strings.Builder
+	text.WriteString("| file | written by | part of the log | content |\n|---|---|---|---|\n")
 	for _, f := range Files {
 		ofLog := "no"
 		if f.OfLog {
 			ofLog = "yes"
 		}
-		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.Name, f.Owner, ofLog, f.Content)
+		fmt.Fprintf(&text, "| `%s` | %s | %s | %s |\n", f.Name, f.Owner, ofLog, f.Content)
 	}
-	return text
+	return text.String()
 }

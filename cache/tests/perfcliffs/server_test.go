@@ -63,7 +63,7 @@ func (s *server) draw(row string) []*cache.Call {
 
 // calls returns the calls of a row for element n of a key.
 func (s *server) calls(row, key string, n int) (calls []*cache.Call) {
-	for _, command := range strings.Split(row, ";") {
+	for command := range strings.SplitSeq(row, ";") {
 		words := strings.Fields(command)
 		for i, word := range words {
 			words[i] = s.expand(word, key, n)

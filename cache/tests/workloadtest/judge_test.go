@@ -98,7 +98,7 @@ func TestTheJudgeRejectsEachBrokenRule(t *testing.T) {
 		"too little is evicted":    {full, census{written: 1200, present: 1100}, 1},
 		"pressure evicts all keys": {pressed, census{written: 1000}, 0},
 	} {
-		d := day{plan: plan{kind: tt.kind, mode: standalone, maxMemory: 4 << 20, session: 4000}}
+		d := day{kind: tt.kind, mode: standalone, maxMemory: 4 << 20, session: 4000}
 		d.judge(before, tt.after, d.roomForHabits(before))
 		assert.Len(t, d.harms, tt.harms, name)
 	}
@@ -106,7 +106,7 @@ func TestTheJudgeRejectsEachBrokenRule(t *testing.T) {
 
 func TestTheJudgeRejectsAPeakBeyondTheRAM(t *testing.T) {
 	for peak, harms := range map[int]int{50 << 20: 0, 60 << 20: 1} {
-		d := day{plan: plan{mode: standalone, maxMemory: 4 << 20}, peak: peak}
+		d := day{mode: standalone, maxMemory: 4 << 20, peak: peak}
 		d.judgePeak()
 		assert.Len(t, d.harms, harms, peak)
 	}

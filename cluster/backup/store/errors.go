@@ -38,13 +38,14 @@ var remedies = map[string]string{
 }
 
 func (r *s3Error) Error() string {
-	text := fmt.Sprintf("%d %.64s", r.status, r.Code)
+	var text strings.Builder
+	fmt.Fprintf(&text, "%d %.64s", r.status, r.Code)
 	for _, more := range []string{strings.TrimSuffix(r.Message, "."), remedies[r.Code]} {
 		if more != "" {
-			text += fmt.Sprintf(": %.200s", more)
+			fmt.Fprintf(&text, ": %.200s", more)
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Is makes AccessDenied match fs.ErrPermission, as it would for a directory.

@@ -243,7 +243,7 @@ func (s *server) addNode(c *conn, info estimate.Info) error {
 		return fmt.Errorf("%s is a replica with no keys and no link to its master; assess the master instead", c.Name)
 	}
 	for _, db := range databases {
-		s.databases[db] = &database{Database: db, conn: c, position: position{cursor: "0"}}
+		s.databases[db] = &database{Database: db, conn: c, cursor: "0"}
 	}
 	return nil
 }

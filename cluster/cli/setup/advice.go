@@ -11,7 +11,7 @@ import (
 // --init.
 func (p *plan) advice(dir string) string {
 	in := func(name string) string { return shellWord(path.Join(dir, name)) }
-	var text string
+	var text strings.Builder
 	var copies, starts, updates, edits, stops, ports []string
 	for _, o := range p.nodes {
 		state, machine := "unchanged", o.host+":"
@@ -46,11 +46,11 @@ func (p *plan) advice(dir string) string {
 				updates = append(updates, "scp -p "+in(name)+" "+shellWord(machine+o.folder()+"/"))
 			}
 		}
-		text += fmt.Sprintf("%s: %s, certificate valid until %s\n", path.Join(dir, o.folder()), state, date(o.ends))
+		fmt.Fprintf(&text, "%s: %s, certificate valid until %s\n", path.Join(dir, o.folder()), state, date(o.ends))
 	}
 	step := func(sentence string, commands ...string) {
 		if len(commands) > 0 {
-			text += "\n" + sentence + "\n    " + strings.Join(commands, "\n    ") + "\n"
+			text.WriteString("\n" + sentence + "\n    " + strings.Join(commands, "\n    ") + "\n")
 		}
 	}
 	step("Copy these files to the nodes' folders. Running nodes load a new certificate without a restart:", updates...)
@@ -60,10 +60,10 @@ func (p *plan) advice(dir string) string {
 	}
 	step("Copy each new folder to its machine:", copies...)
 	if len(ports) > 0 {
-		text += "\nAllow traffic between the machines on TCP and UDP port " + strings.Join(ports, ", ") + ".\n"
+		text.WriteString("\nAllow traffic between the machines on TCP and UDP port " + strings.Join(ports, ", ") + ".\n")
 	}
 	if len(starts)+len(stops) == 0 {
-		return text
+		return text.String()
 	}
 	if p.mode != "" && len(starts) == len(p.nodes) {
 		step("Start each node on its machine. A new cluster forms once all of them are running:", starts...)
@@ -85,7 +85,7 @@ func (p *plan) advice(dir string) string {
 			flags, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
 	step("Keep "+dir+" private, and back it up. To renew the certificates, run this in the "+
 		fmt.Sprintf("%d days before they expire:", renewBefore/day), "duva --init "+shellWord(dir))
-	return text
+	return text.String()
 }
 
 var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)

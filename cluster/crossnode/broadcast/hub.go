@@ -100,7 +100,7 @@ type source struct {
 const maxSources = 1024
 
 // New returns a Hub without peers. stream is a random number.
-func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, sender: sender{stream: stream}} }
+func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, stream: stream} }
 
 // Receive handles a frame from another Hub. It may retain body, and it ignores malformed frames.
 func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {

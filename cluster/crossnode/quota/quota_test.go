@@ -70,7 +70,7 @@ func TestAQuotaCountsFromItsIndex(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	want := &Report{Limit: 9, Free: -3, Floor: Never, Urgent: true, Rows: []Row{{Shard: 255, Index: 7, Quota: -1, Leads: true, Need: Need{Cold: 5, Wants: 6}}, {}}}
+	want := &Report{Limit: 9, Free: -3, Floor: Never, Urgent: true, Rows: []Row{{Shard: 255, Index: 7, Quota: -1, Leads: true, Cold: 5, Wants: 6}, {}}}
 	got, err := Parse(want.Encode())
 	require.NoError(f, err)
 	require.Equal(f, want, got)

@@ -95,7 +95,7 @@ func Parse(b []byte) (*Report, error) {
 	for b = b[headBytes:]; len(b) > 0; b = b[rowBytes:] {
 		r.Rows = append(r.Rows, Row{
 			Shard: int(le.Uint16(b)), Leads: b[2] != 0, Index: le.Uint64(b[3:]), Quota: int64(le.Uint64(b[11:])),
-			Need: Need{Cold: cache.Coldness(le.Uint64(b[19:])), Wants: int64(le.Uint64(b[27:]))},
+			Cold: cache.Coldness(le.Uint64(b[19:])), Wants: int64(le.Uint64(b[27:])),
 		})
 	}
 	return r, nil

@@ -34,7 +34,7 @@ func olderValue(name, value string) string {
 // textsFor returns the changes that store a value with its count.
 func textsFor(name string, count int, value string) []topology.TextChange {
 	head, older := strconv.Itoa(count)+" ", olderValue(name, value)
-	changes := []topology.TextChange{{Text: topology.Text{Name: name, Body: head + older}}}
+	changes := []topology.TextChange{{Name: name, Body: head + older}}
 	if older != value {
 		text := topology.Text{Name: newerPrefix + name, Body: head + value}
 		changes = append(changes, topology.TextChange{Text: text})

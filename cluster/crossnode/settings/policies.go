@@ -93,7 +93,7 @@ func (n *Node) PolicyChanges(members []Peer) (changes []topology.TextChange) {
 	}
 	if recorded < len(n.policies) {
 		for _, id := range n.strangers(members) {
-			changes = append(changes, topology.TextChange{Text: topology.Text{Name: policyPrefix + id}, Delete: true})
+			changes = append(changes, topology.TextChange{Name: policyPrefix + id, Delete: true})
 		}
 	}
 	return changes

@@ -44,8 +44,8 @@ func TestPolicyRecordsFollowOnlyCurrentReports(t *testing.T) {
 	n := withRecords(topology.Text{Name: "policy a", Body: "noeviction"},
 		topology.Text{Name: "policy b", Body: "noeviction"}, topology.Text{Name: "policy gone", Body: "noeviction"})
 	assert.Equal(t, []topology.TextChange{
-		{Text: topology.Text{Name: "policy a", Body: "allkeys-lru"}},
-		{Text: topology.Text{Name: "policy gone"}, Delete: true},
+		{Name: "policy a", Body: "allkeys-lru"},
+		{Name: "policy gone", Delete: true},
 	}, n.PolicyChanges([]Peer{
 		{ID: "a", Policy: config.AllKeysLRU, Current: true}, {ID: "b", Policy: config.AllKeysLRU},
 	}))

@@ -121,7 +121,7 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	for _, name := range n.stored.names() {
 		node, isNode := strings.CutPrefix(name, nodePrefix)
 		if len(n.stored) > maxRecords && isNode && node != self && !slices.Contains(members, node) {
-			changes = append(changes, topology.TextChange{Text: topology.Text{Name: name}, Delete: true})
+			changes = append(changes, topology.TextChange{Name: name, Delete: true})
 		}
 	}
 	return changes

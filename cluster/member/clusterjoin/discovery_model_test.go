@@ -36,8 +36,8 @@ type seeker struct {
 
 func (m *searchModel) restart(i int) {
 	m.nodes[i] = &seeker{
-		Discovery: Discovery{Targets: m.join, MayFound: true},
-		self:      Process{Node: raft.NodeID{byte(m.rand.Uint32()), byte(i)}, Shards: 1 | MemoryMark, Peer: m.join[i]},
+		Targets: m.join, MayFound: true,
+		self: Process{Node: raft.NodeID{byte(m.rand.Uint32()), byte(i)}, Shards: 1 | MemoryMark, Peer: m.join[i]},
 	}
 }
 

@@ -22,7 +22,7 @@ func TestChangesOfTheClusterAreEvents(t *testing.T) {
 	var got []string
 	look := func(second int, t topology.Topology, shards ...view.Shard) []string {
 		got = nil
-		c.Compare(&view.View{State: view.State{Topology: &t, Shards: shards}}, time.Duration(second)*time.Second,
+		c.Compare(&view.View{Topology: &t, Shards: shards}, time.Duration(second)*time.Second,
 			func(kind, text string) { got = append(got, kind+": "+text) })
 		return got
 	}

@@ -52,7 +52,7 @@ func TestAReplicaIsReleasedBeforeItsRemoval(t *testing.T) {
 	for _, m := range r.Config.Members {
 		r.Members = append(r.Members, raft.MemberStatus{Member: m, Caught: true, Heard: raft.Time(n.Now)})
 	}
-	removal := Order{Step: placement.Step{Kind: placement.Remove, Node: groupstest.C, Replica: 3}, Group: g}
+	removal := Order{Kind: placement.Remove, Node: groupstest.C, Replica: 3, Group: g}
 	assert.Equal(t, removal, new(Mover).Next(hearing(n, groupstest.B), g), "a silent node is not asked")
 
 	m, f := new(Mover), hearing(n, groupstest.B, groupstest.C)

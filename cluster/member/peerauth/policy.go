@@ -122,11 +122,11 @@ func (p *Policy) Changes(c Cluster, stored *topology.Texts) (changes []topology.
 		return nil
 	}
 	if needsKey {
-		changes = append(changes, topology.TextChange{Text: topology.Text{Name: keyText, Body: rand.Text()}})
+		changes = append(changes, topology.TextChange{Name: keyText, Body: rand.Text()})
 	}
 	allAgree := p.TLS && len(plain) == 0 || !p.TLS && len(plain) == len(c.Topology.Members)-1
 	if tlsDiffers && allAgree {
-		changes = append(changes, topology.TextChange{Text: topology.Text{Name: tlsText}, Delete: !p.TLS})
+		changes = append(changes, topology.TextChange{Name: tlsText, Delete: !p.TLS})
 	}
 	return changes
 }

@@ -14,12 +14,12 @@ import (
 func UserChanges(old, next *acl.Users) (changes []topology.TextChange) {
 	for _, u := range next.All() {
 		if before := old.Get(u.Name()); before != u && (before == nil || before.Rules() != u.Rules()) {
-			changes = append(changes, topology.TextChange{Text: topology.Text{Name: u.Name(), Body: u.Rules()}})
+			changes = append(changes, topology.TextChange{Name: u.Name(), Body: u.Rules()})
 		}
 	}
 	for _, u := range old.All() {
 		if next.Get(u.Name()) == nil {
-			changes = append(changes, topology.TextChange{Text: topology.Text{Name: u.Name()}, Delete: true})
+			changes = append(changes, topology.TextChange{Name: u.Name(), Delete: true})
 		}
 	}
 	return changes

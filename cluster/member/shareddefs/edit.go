@@ -135,10 +135,9 @@ func (e *Edit) compute(f Facts) Step {
 		}
 		return Step{Action: End, Err: err}
 	}
-	e.offer = &offer{Entry: topology.Entry{
+	e.offer = &offer{
 		Kind: kinds[e.Kind].entry, Base: f.Version, Texts: changes, // rule 1 in doc.go
-		Node: topology.Member{ID: f.Self}, Number: int(int32(f.Random())),
-	}}
+		Node: topology.Member{ID: f.Self}, Number: int(int32(f.Random()))}
 	if refusal := e.offer.CheckTexts(); refusal != "" {
 		return Step{Action: End, Err: errors.New(refusal)}
 	}

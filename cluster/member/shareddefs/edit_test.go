@@ -18,7 +18,7 @@ func at(version raft.Index, now time.Duration) Facts {
 // unanswered returns a change whose entry for version 3 has had no outcome.
 func unanswered(t *testing.T) (*Queue, *Edit, *topology.Entry) {
 	q, e := new(Queue), &Edit{Kind: Users, Changes: func() ([]topology.TextChange, error) {
-		return []topology.TextChange{{Text: topology.Text{Name: "ann", Body: "on"}}}, nil
+		return []topology.TextChange{{Name: "ann", Body: "on"}}, nil
 	}}
 	require.True(t, q.Add(e, 0))
 	step := q.Next(e, at(3, 0))

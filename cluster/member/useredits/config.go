@@ -50,11 +50,12 @@ const (
 )
 
 func define(state string, permissions digest, passwords []digest) definition {
-	text := state + " " + string(permissions)
+	var text strings.Builder
+	text.WriteString(state + " " + string(permissions))
 	for _, p := range slices.Sorted(slices.Values(passwords)) {
-		text += " " + string(p)
+		text.WriteString(" " + string(p))
 	}
-	return definition(text)
+	return definition(text.String())
 }
 
 // parts is a parsed definition.

@@ -184,7 +184,7 @@ func (p *plan) edit(key digest, old definition, agreed bool) {
 	case next == "":
 		present := p.describe(p.Users.Get(name))
 		if present != "" && (applied != "" || present == old) { // otherwise, a command has created the user since
-			p.changes[name] = topology.TextChange{Text: topology.Text{Name: name}, Delete: true}
+			p.changes[name] = topology.TextChange{Name: name, Delete: true}
 		}
 		p.r.retire(applied, "")
 		delete(p.applied.Users, key)
@@ -251,7 +251,7 @@ func (p *plan) change(key digest, old, applied parts, agreed bool) bool {
 	}
 	rules := strings.Join(slices.Concat([]string{flag}, logins, []string{rights}), " ")
 	if user == nil || rules != user.Rules() {
-		p.changes[name] = topology.TextChange{Text: topology.Text{Name: name, Body: rules}}
+		p.changes[name] = topology.TextChange{Name: name, Body: rules}
 	}
 	p.noteApplied(key, old, applied)
 	return true

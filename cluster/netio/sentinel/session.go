@@ -186,11 +186,12 @@ func (s *Session) info(r *request) {
 		if len(r.args) > 1 && !slices.ContainsFunc(r.args[1:], selects) {
 			continue
 		}
-		text := "# " + section.name + "\r\n"
+		var text strings.Builder
+		text.WriteString("# " + section.name + "\r\n")
 		for _, f := range section.fields {
-			text += f[0] + ":" + f[1] + "\r\n"
+			text.WriteString(f[0] + ":" + f[1] + "\r\n")
 		}
-		texts = append(texts, text)
+		texts = append(texts, text.String())
 	}
 	r.out.Verbatim("txt", strings.Join(texts, "\r\n"))
 }

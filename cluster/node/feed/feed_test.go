@@ -70,7 +70,7 @@ func TestASlowReaderIsClosedAndReported(t *testing.T) {
 	assert.Equal(t, ErrSlow, err)
 	assert.Equal(t, 1, woken)
 	assert.Len(t, f.blocks, 1)
-	assert.Equal(t, Failure{Replica: Replica{Port: 1}, Cause: ErrSlow}, f.State().Failure)
+	assert.Equal(t, Failure{Port: 1, Cause: ErrSlow}, f.State().Failure)
 	f.Tick(failureTTL)
 	assert.Zero(t, f.State().Failure)
 }

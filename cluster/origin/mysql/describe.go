@@ -101,7 +101,7 @@ func (c *conn) findRepeated(d *describedOrigin, settings *config.Origin) (err er
 		}
 	}
 	if repeated != nil {
-		m := &monitor{session: session{conn: c}}
+		m := &monitor{conn: c}
 		m.Ask, m.Schema = m.ask, c.db.target.Database
 		if m.Server, err = m.Ask.DescribeServer(); err == nil {
 			numeric = m.NumericParams(query, m.trace)

@@ -41,7 +41,7 @@ type place struct {
 
 // newMonitor takes over c. It makes the session read-only, and limits how long it waits for a migration's locks.
 func newMonitor(c *conn) (*monitor, error) {
-	m := &monitor{session: session{conn: c}, derived: map[*driver.Origin]string{}, numeric: map[*driver.Origin][]int{}}
+	m := &monitor{conn: c, derived: map[*driver.Origin]string{}, numeric: map[*driver.Origin][]int{}}
 	m.Ask = m.ask
 	for _, sql := range []string{"SET SESSION TRANSACTION READ ONLY", "SET lock_wait_timeout = 1"} {
 		if _, err := m.ask(0, sql); err != nil {

@@ -77,11 +77,11 @@ func TestATokenWaitsForTheEndOfTheLog(t *testing.T) {
 func TestAnAuditWaitsForTheCatalogAndThenForTheStream(t *testing.T) {
 	s := &logSource{monitor: scriptedMonitor(t, answers{})}
 	statements := []binlog.Statement{{Schema: "shop", SQL: "DELETE FROM t"}}
-	s.audits.note(binlog.Transaction{Commit: changes.Commit{ID: 1, End: 100}, Statements: statements})
+	s.audits.note(binlog.Transaction{ID: 1, End: 100, Statements: statements})
 	assert.False(t, s.endAudit(1))
 	require.NoError(t, s.askCatalog())
 	assert.False(t, s.endAudit(1))
-	s.audits.note(binlog.Transaction{Commit: changes.Commit{End: 200}})
+	s.audits.note(binlog.Transaction{End: 200})
 	assert.True(t, s.endAudit(1))
 }
 

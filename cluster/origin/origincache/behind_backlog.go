@@ -145,10 +145,10 @@ func (bs *backlogs) Begins() { bs.txn++ }
 func (bs *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same bool) {
 	o, name := bs.originOf(k.Bytes), bytes.Clone(k.Bytes)
 	stars, _ := o.Match(nil, name)
-	w := origin.Owed{At: c.Now}
-	w.Write = origin.Write{
-		Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload,
-	}
+	w := origin.Owed{At: c.Now,
+		Write: origin.Write{
+			Name: name, Stars: stars, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload,
+		}}
 	// An unchanged TTL may belong only to the cached copy, so in that case the origin keeps the TTL that it has.
 	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0
 	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {

@@ -26,14 +26,13 @@ type Command struct {
 
 // Commands are the subcommands of ORIGIN, in the order in which clients see them. The node adds HELP.
 var Commands = []Command{
-	{Run: originList, HoldsShards: true, Command: cache.Command{
+	{Run: originList, HoldsShards: true,
 		Name:       "origin|list",
 		Flags:      cache.Admin | cache.Loading | cache.Stale,
 		Traits:     trait.ThisNode | trait.Inspects,
 		Complexity: "O(N) where N is the number of origins",
-		Summary:    "Returns the state of each origin: a database or service behind the cache.",
-	}},
-	{Run: originSync, Command: cache.Command{
+		Summary:    "Returns the state of each origin: a database or service behind the cache."},
+	{Run: originSync,
 		Name: "origin|sync", Syntax: "milliseconds:integer [key]", Level: level.Barriers,
 		Flags:      cache.NoScript | cache.NoMulti | cache.NoMandatoryKeys | cache.SkipSlowlog,
 		Categories: cache.CategoryRead,
@@ -41,75 +40,65 @@ var Commands = []Command{
 		FirstKey:   3, LastKey: 3, KeyStep: 1, KeyAccess: "RO",
 		Complexity: "O(N) where N is the number of shards",
 		Summary: "Waits until all earlier changes in the followed origins, or in that of a key, have left " +
-			"the cache.",
-	}},
-	{Run: originFill, HoldsShards: true, Command: cache.Command{
+			"the cache."},
+	{Run: originFill, HoldsShards: true,
 		Name: "origin|fill", Syntax: "pattern:pattern",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.AllShards | trait.Audited | trait.OnOrigins | trait.AwaitsOrigin | trait.CountsOnce,
 		Complexity: "O(N) where N is the number of keys in the origins",
-		Summary:    "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.",
-	}},
-	{Run: originStale, Command: cache.Command{
+		Summary:    "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number."},
+	{Run: originStale,
 		Name: "origin|stale", Syntax: "pattern:pattern",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.AllShards | trait.Audited | trait.OnOrigins | trait.CountsOnce,
 		Complexity: "O(N) where N is the number of keys in the cache",
 		Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their " +
-			"number.",
-	}},
-	{Run: originRemove, HoldsShards: true, Command: cache.Command{
+			"number."},
+	{Run: originRemove, HoldsShards: true,
 		Name: "origin|remove", Syntax: "pattern:string [FORCE]",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.ThisNode | trait.Audited,
 		Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
 		Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE " +
-			"does not load the missing keys of a Redis server first.",
-	}},
-	{Run: originSQL, Command: cache.Command{
+			"does not load the missing keys of a Redis server first."},
+	{Run: originSQL,
 		Name: "origin|sql", Syntax: "pattern:string",
 		Flags:      cache.Admin | cache.NoScript | cache.Loading | cache.Stale,
 		Traits:     trait.ThisNode,
 		Complexity: "O(1)",
 		Summary: "Returns the SQL that prepares a database for the option follow. The argument is the " +
-			"pattern of a line in the settings.",
-	}},
-	{Run: originWait, HoldsShards: true, Command: cache.Command{
+			"pattern of a line in the settings."},
+	{Run: originWait, HoldsShards: true,
 		Name: "origin|wait", Syntax: "milliseconds:integer",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout,
 		Complexity: "O(1)",
 		Summary: "Waits until the origins have all writes up to now, and returns the number of missing ones, " +
-			"including refused ones.",
-	}},
-	{Run: originRefused, HoldsShards: true, Command: cache.Command{
+			"including refused ones."},
+	{Run: originRefused, HoldsShards: true,
 		Name:       "origin|refused",
 		Flags:      cache.Admin,
 		Traits:     trait.AllShards | trait.OnOrigins,
 		Complexity: "O(N) where N is the number of refused writes",
-		Summary:    "Returns the writes that origins have refused after the clients had their replies.",
-	}},
-	{Run: changeRefused("retried"), HoldsShards: true, Command: cache.Command{
+		Summary:    "Returns the writes that origins have refused after the clients had their replies."},
+	{Run: changeRefused("retried"), HoldsShards: true,
 		Name: "origin|retry", Syntax: "id:string",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite,
 		Complexity: "O(1)",
-		Summary:    "Sends a refused write to its origin again.",
-	}},
-	{Run: originDrop, HoldsShards: true, Command: cache.Command{
+		Summary:    "Sends a refused write to its origin again."},
+	{Run: originDrop, HoldsShards: true,
 		Name: "origin|drop", Syntax: "id:string",
 		Flags:      cache.Admin | cache.NoScript,
 		Traits:     trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite,
 		Complexity: "O(1)",
-		Summary:    "Forgets a refused write, or one that ORIGIN UNSENT lists.",
-	}},
-	{Run: originUnsent, HoldsShards: true, Command: cache.Command{
+		Summary:    "Forgets a refused write, or one that ORIGIN UNSENT lists."},
+	{Run: originUnsent, HoldsShards: true,
 		Name:       "origin|unsent",
 		Flags:      cache.Admin,
 		Traits:     trait.AllShards | trait.OnOrigins,
 		Complexity: "O(N) where N is the number of shards",
-		Summary:    "Returns the first write of each backlog, and the reason why its origin does not have it yet.",
-	}},
+		Summary:    "Returns the first write of each backlog, and the reason why its origin does not have it yet."},
 }
 
 // originList implements ORIGIN LIST.

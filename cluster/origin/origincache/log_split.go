@@ -30,7 +30,7 @@ func (e *Engine) PrepareSplit(shard int, ready func(obstacle string)) (resume fu
 		e.shards[0].port.Hold(func() { ready(leaderMoved) })
 		return func() {}
 	}
-	d := &drain{originPause: originPause{engine: e, log: l}, report: ready, until: e.sys.Elapsed() + drainTime}
+	d := &drain{engine: e, log: l, report: ready, until: e.sys.Elapsed() + drainTime}
 	l.port.After(0, d.step)
 	return func() { l.port.After(0, d.end) }
 }

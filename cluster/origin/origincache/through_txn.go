@@ -351,7 +351,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		v := newValue{key: *k.Key, DraftValue: qs.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
 		key := qs.shard.loader.table.Key(t.originID, v.key.Bytes)
-		w := origin.Effect{Write: origin.Write{Key: key, Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		w := origin.Effect{Key: key, Delete: !v.Exists, Value: v.Text, Fields: v.Fields}
 		w.Expects = k.expects
 		// With custom SQL in the get and set options, only a load shows what was really stored.
 		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil

@@ -114,7 +114,7 @@ func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 // calls diagnose only if something changed or the previous inspection failed.
 func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
 	before := m.inspections[o]
-	now := inspection{Status: driver.Status{Version: before.Version}}
+	now := inspection{Version: before.Version}
 	pathErr := m.adoptPath(o)
 	derived, deriveErr := m.refreshDerivation(o)
 	namesakes, err := m.namesakes(o)

@@ -53,7 +53,7 @@ func TestDependenciesAreDerivedAgainAfterAMigration(t *testing.T) {
 
 func TestALookupRunsWithTheSearchPathOfItsLine(t *testing.T) {
 	m := newMonitor(scriptedConn(t, answers{"SELECT $1": "7"}))
-	m.loaders["url"] = &loadSession{session: session{Path: "acme", Reloaded: "once"}}
+	m.loaders["url"] = &loadSession{Path: "acme", Reloaded: "once"}
 	l := &driver.Origin{Settings: config.Origin{URL: "url"}}
 	_, _, err := m.Lookup(l, &config.Dependency{Query: "SELECT $1"}, [][][]byte{{nil}})
 	require.NoError(t, err)

@@ -50,7 +50,7 @@ func converseInSteps(t *testing.T, network, address, proto, script string, step 
 		}
 		return all + control.do("DBSIZE")
 	}
-	for _, line := range strings.Split(script, "; ") {
+	for line := range strings.SplitSeq(script, "; ") {
 		p := talkers[line[0]]
 		if p == nil {
 			p = &talker{testClient: dial(t, network, address), replies: make(chan string, 100)}
@@ -87,7 +87,7 @@ func converseInSteps(t *testing.T, network, address, proto, script string, step 
 			continue
 		}
 		input := ""
-		for _, command := range strings.Split(line[2:], "|") {
+		for command := range strings.SplitSeq(line[2:], "|") {
 			for name, other := range talkers {
 				command = strings.ReplaceAll(command, "@"+string(name), decimal(other.id))
 			}

@@ -23,7 +23,7 @@ const channelLines = `c SUBSCRIBE x; c SUBSCRIBE y; c SUBSCRIBE x; c PSUBSCRIBE 
 func channelTalk(t *testing.T, dial func() *testClient, proto string) (all []string) {
 	c, w := dial(), dial()
 	c.do("HELLO", proto)
-	for _, line := range strings.Split(strings.ReplaceAll(channelLines, "\n\t", "; "), "; ") {
+	for line := range strings.SplitSeq(strings.ReplaceAll(channelLines, "\n\t", "; "), "; ") {
 		f := strings.Fields(line)
 		if f[0] == "c" {
 			reply := c.do(f[1:]...)

@@ -23,7 +23,7 @@ func TestClientSubcommandsAnswerAsRedisDoes(t *testing.T) {
 			"CLIENT NO-EVICT", "CLIENT NO-EVICT x", "CLIENT NO-EVICT on", "CLIENT NO-EVICT OFF", "CLIENT UNBLOCK", "CLIENT UNBLOCK x", "CLIENT UNBLOCK 99999", "CLIENT UNBLOCK 99999 foo", "CLIENT UNBLOCK x foo", "CLIENT UNBLOCK 99999 TIMEOUT", "CLIENT UNBLOCK 99999 error x",
 		} {
 			var in strings.Builder
-			for _, line := range strings.Split(text, " / ") {
+			for line := range strings.SplitSeq(text, " / ") {
 				in.WriteString(request(strings.Fields(line)...))
 			}
 			assert.Equal(t, exchange(t, "unix", redis, in.String()), exchange(t, network, n.addr.String(), in.String()), text)

@@ -98,7 +98,7 @@ func (c *realClient) test(t *testing.T) {
 // start installs the library, runs the program with the address of a server, and returns its output.
 func (c *realClient) start(t *testing.T, address string) (said string) {
 	dir := t.TempDir()
-	for _, name := range strings.Fields(c.source) {
+	for name := range strings.FieldsSeq(c.source) {
 		text, err := os.ReadFile(filepath.Join("testdata/clients", name))
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))

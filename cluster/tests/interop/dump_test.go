@@ -77,7 +77,7 @@ func contents(p *testClient) map[string]string {
 	}
 	for db := range 16 {
 		p.do("SELECT", strconv.Itoa(db))
-		for _, key := range strings.Split(p.do("KEYS", "*"), "\r\n") {
+		for key := range strings.SplitSeq(p.do("KEYS", "*"), "\r\n") {
 			if strings.HasPrefix(key, "*") || strings.HasPrefix(key, "$") || key == "" {
 				continue
 			}

@@ -41,7 +41,7 @@ func eventTalk(dial func() *testClient, letters string) (all []string) {
 	c.do("CONFIG", "SET", "notify-keyspace-events", letters)
 	s.do("PSUBSCRIBE", "*")
 	queued := false
-	for _, line := range strings.Split(strings.ReplaceAll(eventLines, "\n\t", "; "), "; ") {
+	for line := range strings.SplitSeq(strings.ReplaceAll(eventLines, "\n\t", "; "), "; ") {
 		c.do(strings.Split(line, " ")...)
 		all = append(all, line)
 		queued = line == "MULTI" || queued && line != "EXEC"

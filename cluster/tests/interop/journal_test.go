@@ -111,7 +111,7 @@ func TestTheLogIsShownAsByRedis(t *testing.T) {
 	ours := p.dial()
 	fields := func(c *testClient) map[string]string {
 		all := map[string]string{}
-		for _, line := range strings.Split(c.do("INFO", "persistence"), "\r\n") {
+		for line := range strings.SplitSeq(c.do("INFO", "persistence"), "\r\n") {
 			if name, value, ok := strings.Cut(line, ":"); ok && strings.HasPrefix(name, "aof_") {
 				all[name] = value
 			}

@@ -66,7 +66,7 @@ func TestTransactionsReplyAsInRedis(t *testing.T) { // conv:M1
 					p.do("FLUSHALL")
 					id := p.id()
 					if !pipelined {
-						for _, line := range strings.Split(script, "; ") {
+						for line := range strings.SplitSeq(script, "; ") {
 							p.send(request(strings.Split(line, " ")...))
 							if line == "CLIENT REPLY SKIP" || line == "CLIENT REPLY OFF" {
 								break
@@ -79,7 +79,7 @@ func TestTransactionsReplyAsInRedis(t *testing.T) { // conv:M1
 						return strings.ReplaceAll(all, ":"+decimal(id)+"\r", ":ID\r")
 					}
 					input := ""
-					for _, line := range strings.Split(script, "; ") {
+					for line := range strings.SplitSeq(script, "; ") {
 						input += request(strings.Split(line, " ")...)
 					}
 					p.send(input + request("RESET") + request("QUIT"))
@@ -185,7 +185,7 @@ func TestAWatchedKeyIsTouchedAsInRedis(t *testing.T) { // conv:M2
 					if !own {
 						other = dial(t, "unix", address)
 					}
-					for _, line := range strings.Split(change, "; ") {
+					for line := range strings.SplitSeq(change, "; ") {
 						if line == "SLEEP" {
 							other.do("DEBUG", "SLEEP", "0.003")
 							continue

@@ -183,7 +183,7 @@ func rows(reply string) string {
 // run.
 func client(reply string) string {
 	var kept []string
-	for _, word := range strings.Fields(string(decoded(reply).Text)) {
+	for word := range strings.FieldsSeq(string(decoded(reply).Text)) {
 		switch name, _, _ := strings.Cut(word, "="); name {
 		case "name", "db", "sub", "psub", "ssub", "multi", "events", "cmd", "user", "redir", "resp":
 			kept = append(kept, word)

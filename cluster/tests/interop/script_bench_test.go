@@ -42,7 +42,7 @@ func BenchmarkScripts(b *testing.B) {
 	})
 	usual, err := os.ReadFile("../../../cache/script/testdata/usual.lua")
 	require.NoError(b, err)
-	for _, text := range strings.Split(string(usual), "\n---\n") {
+	for text := range strings.SplitSeq(string(usual), "\n---\n") {
 		head, _, _ := strings.Cut(text, "\n")
 		name, args, _ := strings.Cut(strings.TrimPrefix(head, "-- "), ":")
 		b.Run(name, func(b *testing.B) {

@@ -36,7 +36,7 @@ func TestTrackingCommandsReplyAsInRedis(t *testing.T) {
 				p := dial(t, network, address)
 				me := decimal(p.id())
 				p.do("HELLO", proto)
-				for _, line := range strings.Split(script, "; ") {
+				for line := range strings.SplitSeq(script, "; ") {
 					args := strings.Split(strings.ReplaceAll(line, "ME", me), " ")
 					switch args[0] {
 					case "PING", "GET", "NOSUCH", "RESET":
@@ -107,7 +107,7 @@ func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 		d CLIENT TRACKING OFF; w SET p 3; d GET p; w SET p 4; d CLIENT TRACKING ON; d GET p; w SET p 5; d RESET; d HELLO 3; w SET p 6`
 	run := func(address string) (all []string) {
 		peers := map[string]*testClient{}
-		for _, name := range strings.Split("wdlieobr", "") { // behind a load balancer, e and r share a node
+		for name := range strings.SplitSeq("wdlieobr", "") { // behind a load balancer, e and r share a node
 			peers[name] = dial(t, "unix", address)
 			peers[name].do("HELLO", "3")
 		}
@@ -115,7 +115,7 @@ func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 			require.Equal(t, "+OK\r\n", peers[name].do(append([]string{"CLIENT", "TRACKING", "ON"}, strings.Fields(options)...)...))
 		}
 		e := decimal(peers["e"].id())
-		for _, step := range strings.Split(strings.ReplaceAll(script, "\n\t\t", "; "), "; ") {
+		for step := range strings.SplitSeq(strings.ReplaceAll(script, "\n\t\t", "; "), "; ") {
 			f := strings.Fields(step)
 			reply := peers[f[0]].do(f[1:]...)
 			flushed := reply == ">2\r\n$10\r\ninvalidate\r\n_\r\n"

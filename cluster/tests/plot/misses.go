@@ -6,6 +6,7 @@ import (
 	"math"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
 // servers lists the lines in the hit rate chart.
@@ -41,13 +42,13 @@ func drawMisses(output string) (string, error) {
 		if len(runs[server.id]) < 2 {
 			return "", errors.New("run the benchmark for all servers, with several sizes in -misses.mb")
 		}
-		points := ""
+		var points strings.Builder
 		for _, r := range runs[server.id] {
-			points += fmt.Sprintf("%d,%d ", a.x(r.size), y(r.rate))
+			fmt.Fprintf(&points, "%d,%d ", a.x(r.size), y(r.rate))
 			fmt.Fprintf(svg, "<circle cx='%d' cy='%d' r='4' fill='%s'>", a.x(r.size), y(r.rate), server.colour)
 			fmt.Fprintf(svg, "<title>%s, %.0f MB: %.1f %%</title></circle>\n", server.name, r.size, r.rate)
 		}
-		fmt.Fprintf(svg, "<polyline points='%s' fill='none' stroke-width='2' stroke='%s'/>\n", points, server.colour)
+		fmt.Fprintf(svg, "<polyline points='%s' fill='none' stroke-width='2' stroke='%s'/>\n", points.String(), server.colour)
 		svg.bar(right+26, top+22*i, 12, 12, server.colour)
 		svg.text(right+40, top+22*i+11, "start", server.name)
 	}

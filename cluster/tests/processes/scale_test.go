@@ -67,7 +67,7 @@ type scaledCache struct {
 
 // newScaledCache fills a server, warms it up, and measures its steady state.
 func newScaledCache(b *testing.B, d *deployment, program string, load lookAside) *scaledCache {
-	c := &scaledCache{fullCache: fullCache{name: b.Name(), deployment: d}, program: program, load: load,
+	c := &scaledCache{name: b.Name(), deployment: d, program: program, load: load,
 		random: rand.New(rand.NewPCG(1, 1))}
 	c.connect(b)
 	c.fill(b)

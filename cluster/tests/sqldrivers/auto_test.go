@@ -208,7 +208,7 @@ const (
 func dependenciesAreDerivedAgain(t *testing.T, db *database) {
 	const view = "CREATE OR REPLACE VIEW roles AS SELECT film, name FROM part JOIN actor ON actor.id = "
 	db.sql(castTables)
-	for _, way := range strings.Fields(db.dialect("log yes", "log")) {
+	for way := range strings.FieldsSeq(db.dialect("log yes", "log")) {
 		db.sql(view + "part.actor")
 		d := start(t, db.line("n:*", "ttl 0 lag 1h verify 0 depends auto follow "+way,
 			"get", "SELECT name FROM roles WHERE film = $1"))

@@ -99,5 +99,5 @@ func (t Term) ofAnyScan() Term {
 }
 
 func tableColumn(table, column string) Term {
-	return Term{Column: Column{Name: table + "." + strings.ToLower(column)}}
+	return Term{Name: table + "." + strings.ToLower(column)}
 }

@@ -8,7 +8,7 @@ import (
 	"duva/config"
 )
 
-var firstStar = Term{Param: 1, Column: Column{Kind: "integer"}}
+var firstStar = Term{Param: 1, Kind: "integer"}
 
 // scanOf returns a table with two columns.
 func scanOf(table string) (n *Node, id, k Term) {

@@ -46,7 +46,7 @@ type interval struct{ first, span uint64 }
 
 // ParseExecuted parses a GTID set, such as "uuid:1-5:7:tag:1,uuid:3".
 func ParseExecuted(text string) (set Executed, err error) {
-	for _, source := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+	for source := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		uuid, parts, _ := strings.Cut(source, ":")
 		tag := ""
 		for part := range strings.SplitSeq(parts, ":") {

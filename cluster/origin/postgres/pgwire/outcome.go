@@ -62,13 +62,14 @@ func (r *row) returning() string {
 func (r *row) outcome(broken string, steps, same []string) string {
 	t := r.table
 	row := "SELECT FROM " + t.path + " t" + t.where()
-	sql := "SELECT CASE"
-	when := func(condition, result string) { sql += "\nWHEN " + condition + " THEN '" + result + "'" }
+	var sql strings.Builder
+	sql.WriteString("SELECT CASE")
+	when := func(condition, result string) { sql.WriteString("\nWHEN " + condition + " THEN '" + result + "'") }
 	if broken != "" {
 		when(broken, conflictMark)
 	}
 	for _, step := range steps {
-		sql += "\nWHEN EXISTS (TABLE " + step + ") THEN (SELECT differs::int::text FROM " + step + " LIMIT 1)"
+		sql.WriteString("\nWHEN EXISTS (TABLE " + step + ") THEN (SELECT differs::int::text FROM " + step + " LIMIT 1)")
 	}
 	if r.inserts() {
 		when("NOT EXISTS ("+row+")", skippedMark)
@@ -76,7 +77,7 @@ func (r *row) outcome(broken string, steps, same []string) string {
 	if same != nil {
 		when("EXISTS ("+row+" AND ("+strings.Join(same, " AND ")+") IS NOT TRUE FOR KEY SHARE)", skippedMark)
 	}
-	return sql + "\nELSE '1' END::int"
+	return sql.String() + "\nELSE '1' END::int"
 }
 
 // del returns the statement that deletes a row. Its argument is appended to the WHERE clause. The statement fails if

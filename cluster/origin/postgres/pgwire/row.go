@@ -229,7 +229,8 @@ const identityMark = "duva-identity:"
 func (r *row) sql() string {
 	t := r.table
 	var keys, names, values, fits, changes, renewals, conflicts, unchanged []string
-	exists := "1"
+	var exists strings.Builder
+	exists.WriteString("1")
 	parameter := 2 * len(t.key)
 	for i, c := range r.cells {
 		f := &t.fields[i]
@@ -262,7 +263,7 @@ func (r *row) sql() string {
 		switch {
 		case !c.changes:
 		case f.identity:
-			exists += fmt.Sprintf(" * CASE WHEN %s THEN 1 ELSE ('%s%d:' || t.%s)::int END",
+			fmt.Fprintf(&exists, " * CASE WHEN %s THEN 1 ELSE ('%s%d:' || t.%s)::int END",
 				same, identityMark, i, f.name)
 		case same != "":
 			changes = append(changes, fmt.Sprintf("%s = CASE WHEN %s THEN t.%[1]s ELSE %[3]s END", f.name, same, value))
@@ -288,7 +289,7 @@ func (r *row) sql() string {
 	return fmt.Sprintf(`WITH %[9]sadded AS (INSERT INTO %[1]s AS t (%s) OVERRIDING SYSTEM VALUE SELECT %s
 WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) %[10]s END
 ON CONFLICT (%[7]s) DO %s%[11]s)
-`, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists,
+`, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists.String(),
 		t.where(), strings.Join(keys, ", "), onConflict, with, absent, r.returning()) +
 		r.outcome(broken, append(steps, "added"), unchanged)
 }

@@ -81,7 +81,7 @@ func shapeRows(get string, form sqlrows.Form, columns []string) (*query, error) 
 	case form.JSON():
 		get = "SELECT to_json(q.v) FROM (" + get + "\n) q (v)"
 	}
-	return &query{statement: statement{sql: get}, form: form, further: form.Most}, form.Check(columns)
+	return &query{sql: get, form: form, further: form.Most}, form.Check(columns)
 }
 
 // spellingMark appears in the error for a load whose key fails the check in onlyCanonical. An empty result can't signal

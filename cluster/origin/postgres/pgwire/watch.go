@@ -28,11 +28,12 @@ func (w Watch) Name() string {
 // case the trigger sends one without columns.
 func (w Watch) Trigger(path, settings string) Trigger {
 	notify := func(row string, columns []string) string {
-		array := Literal(w.Name())
+		var array strings.Builder
+		array.WriteString(Literal(w.Name()))
 		for _, column := range columns {
-			array += ", (" + row + ")." + Identifier(column) + "::text"
+			array.WriteString(", (" + row + ")." + Identifier(column) + "::text")
 		}
-		return fmt.Sprintf("pg_notify('%s', json_build_array(%s)::text)", WatchChannel, array)
+		return fmt.Sprintf("pg_notify('%s', json_build_array(%s)::text)", WatchChannel, array.String())
 	}
 	return Trigger{
 		Name: w.Name(), Table: path, Settings: settings, All: notify("", nil),

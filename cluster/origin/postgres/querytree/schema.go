@@ -20,11 +20,12 @@ const wrapper = "duva_depends"
 // Statement wraps query so that the server rewrites it and locks its relations, but neither plans nor runs it. The
 // parameters may be NULL.
 func Statement(query string, parameters int) string {
-	sql := "WITH " + wrapper + " AS (" + strings.TrimRight(query, "; \t\r\n") + "\n) SELECT 0"
+	var sql strings.Builder
+	sql.WriteString("WITH " + wrapper + " AS (" + strings.TrimRight(query, "; \t\r\n") + "\n) SELECT 0")
 	for i := range parameters {
-		sql += fmt.Sprintf(", $%d::text", i+1)
+		fmt.Fprintf(&sql, ", $%d::text", i+1)
 	}
-	return sql
+	return sql.String()
 }
 
 // Schema describes the relations of a query.

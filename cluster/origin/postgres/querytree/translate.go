@@ -286,7 +286,7 @@ func (s *scope) term(v value, in autodepends.Query) autodepends.Term {
 		return s.up(v.number("varlevelsup")).column(v.number("varno"), v.number("varattno")-1)
 	case v.text == "PARAM" && v.number("paramkind") == externalParameter:
 		return autodepends.Term{
-			Param: v.number("paramid"), Column: autodepends.Column{Kind: s.Kinds[v.word("paramtype")]},
+			Param: v.number("paramid"), Kind: s.Kinds[v.word("paramtype")],
 		}
 	case v.text == "PARAM" && v.number("paramkind") == linkParameter:
 		return in.Output(v.number("paramid") - 1)

@@ -28,7 +28,7 @@ func dependencies(detail string) []config.Dependency {
 func TestAnUnknownOrIncompleteTreeAffectsAllKeys(t *testing.T) {
 	assert.Equal(t, []config.Dependency{{Table: "t", Columns: []string{"id"}}}, dependencies(example))
 	whole := []config.Dependency{{Table: "t"}}
-	for _, word := range strings.Fields("FROMEXPR RANGETBLREF OPEXPR VAR PARAM rtekind relid opno varlevelsup") {
+	for word := range strings.FieldsSeq("FROMEXPR RANGETBLREF OPEXPR VAR PARAM rtekind relid opno varlevelsup") {
 		assert.Equal(t, whole, dependencies(strings.Replace(example, word, "new", 1)), word)
 	}
 	for end := 0; end < len(example); end += 7 {
