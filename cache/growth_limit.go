@@ -18,6 +18,11 @@ import (
 // the entry, may exceed the room by Call.Spare. Memory that a script or transaction frees is credited back to its room;
 // see growth_net.go.
 //
+// The proposer derives the bound from its free memory. The budget is not admission control: only maxmemory rejects
+// ordinary writes. A script is always allowed to start, and once it has exceeded its room, it is aborted before its
+// next command that adds data. So with a bound of 100 MiB, a script can move a 1 GiB list one element at a time, but an
+// endless RPUSH loop is aborted after 100 MiB. Scripts in older entries run under the rules in growth_frozen.go.
+//
 // Only the logical content of keys counts, never their layout in memory, so all replicas reject the same commands.
 // Changing any number here requires a new feature level.
 

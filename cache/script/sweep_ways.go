@@ -1,7 +1,18 @@
 package script
 
-// strategy is how a SingleSweep is finally executed, after its trials (dry runs). .docs/dev/architecture.md has a table
-// of when each strategy is used.
+// strategy is how a SingleSweep is finally executed. The client's node first runs the script as a trial, a dry run
+// without side effects. The shards supply whatever the trial was missing, and it repeats until it has everything: key
+// lists, types and TTLs, answers to questions about large values, or entire values. The node then picks:
+//
+//   - undivided if the script only scans, and this node sees all keys.
+//   - inOneSlot if it does more than scan, and all its keys share a slot.
+//   - inEachTriedShard if it reads and writes keys, writes more than 10,000 keys, or queries the server, and trials
+//     for each shard give the same result.
+//   - bySentWrites for any other script that only reads, deletes and sets TTLs. Each write happens only if the reads of
+//     its key are still valid.
+//   - inEachShard if its source proves that it deletes all its keys, and there are many; or if it exceeds the limits of
+//     a trial, and the keys seen so far show no problem.
+//   - refusal otherwise.
 type strategy uint8
 
 const (

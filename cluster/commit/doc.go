@@ -26,6 +26,10 @@
 // receive the replies. All other replicas decode the entry and discard the replies. So does the proposer if it has
 // given up on the entry or has restarted.
 //
+// A command that may run for a long time gets an entry of its own (timing.go). If a script runs long unexpectedly, its
+// entry ends at a checkpoint, and the remaining commands get a new timestamp (checkpoint.go). Entries that might stall
+// an event loop are applied outside it (stall.go).
+//
 // Pipelined transactions are separate batches that share an entry; see pipelined_txns.go.
 //
 // # Reads

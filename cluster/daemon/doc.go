@@ -1,6 +1,6 @@
 // Package daemon implements the duva program: it reads the configuration, starts a server, and stops it on a signal. It
 // connects the other packages to the operating system, and makes no decisions about keys or clusters. It exports only
-// [Main], and is public only because package main cannot import cluster/internal.
+// [Main].
 //
 // A server goes through these steps:
 //

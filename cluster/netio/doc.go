@@ -47,6 +47,9 @@
 //
 //	read clients and peers --> close one entry for each shard --> step the replicas, apply --> write the log --> write once to each peer --> reply
 //
+// The messages from all Raft groups to one peer share a frame, called a bundle. Votes and heartbeats use separate
+// connections, so a stalled loop does not trigger an election.
+//
 // Scripts and slow commands for the node would keep that loop from the other nodes, so their clients leave it. Unix sockets use no loops.
 //
 // # TLS

@@ -11,6 +11,11 @@
 //
 // Package groups learns of the children before the last step, so clients don't have to wait for the meta group.
 //
+// Each node creates the children when the seal is committed, and hands them the tables when it is applied. The parent's
+// leader starts their elections immediately. A child leans on its parent's files until it has a snapshot of its own, so
+// until then, a restart replays the parent and splits it again. A node that missed the seal gets empty replicas, which
+// vote and receive snapshots. Waiting batches return to their sessions, as they do after a failover.
+//
 // # Design
 //
 // Writes are blocked from the seal until the children are serving. All slow work therefore happens before the seal, and

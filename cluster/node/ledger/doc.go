@@ -10,6 +10,14 @@
 //	evict(sheet.Counted() - plan.MaxMemory)
 //	scripts.LimitTexts(sheet.RoomForScriptSources())
 //
+// The reserve is the RAM that remains when the cache is full, minus a margin for the process and its garbage. Unread
+// Pub/Sub messages and pinned scripts count toward maxmemory only beyond it. Keys and clients are measured as they
+// change, and slow-moving uses once a second. Eviction, restores, INFO, the findings and --check all consult Plan and
+// Sheet.
+//
+// Messages that are queued for another node are outside the ledger. If that node stalls while RAM is running out,
+// package netio discards them, and the stalled node later disconnects its subscribers.
+//
 // # Design
 //
 // There are two limits. The first is maxmemory, which applies to [Sheet.Counted] and is enforced by evicting keys or
