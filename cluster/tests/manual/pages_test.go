@@ -144,7 +144,7 @@ func TestEachIDIsExplained(t *testing.T) {
 	}
 	for name, text := range read(t, `\.go$|/mutants/.*\.txt$`) {
 		for _, found := range cited.FindAllString(text, -1) {
-			assert.True(t, explained[found], "%s cites %s: explain it in .docs/dev/ids.md", name, found)
+			assert.True(t, explained[found], "%s cites %s: explain it in testdata/ids.md", name, found)
 		}
 	}
 }

@@ -15,7 +15,7 @@
 //	go test ./cluster/tests/mutants                                     checks that each patch applies
 //	go test ./cluster/tests/mutants -v -mutants all                     also checks that each compiles, and runs the tests with it
 //	go test ./cluster/tests/mutants -v -mutants named                   runs those that name a test
-//	go test ./cluster/tests/mutants -v -mutants promises                runs those in .docs/dev/ids.md
+//	go test ./cluster/tests/mutants -v -mutants promises                runs those in testdata/ids.md
 //	go test ./cluster/tests/mutants -v -mutants vote-twice,vote-not-saved -mutants.bases 3
 //	go test ./cluster/tests/mutants -v -mutants changed -mutants.since main
 //

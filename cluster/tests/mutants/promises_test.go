@@ -19,7 +19,7 @@ var promiseRow = regexp.MustCompile("^\\| [^|]+ \\| (?:fixed: )?`(Test\\w+)` \\|
 
 // promises returns the rows of all tables below the heading Promises.
 func promises(t *testing.T) (all []promise) {
-	text, err := os.ReadFile(filepath.Join(root, ".docs/dev/ids.md"))
+	text, err := os.ReadFile(filepath.Join(root, "testdata/ids.md"))
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(text), "\n## Promises\n")
 	section, _, _ = strings.Cut(section, "\n## ")
