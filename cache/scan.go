@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// scanEnd is the position after the last hash.
+// scanEnd is the position after the last hash. A later position also ends a scan.
 const scanEnd = 1 << 32
 
 // scan selects the items for scanShard.

@@ -9,6 +9,9 @@ package raft
 //	MsgVerdict    the leader announces the majority's digest; a replica with a different one is "odd": see rebuild.go
 //
 // A comparison writes nothing. If a message is lost or the leader changes, the next comparison makes up for it.
+//
+// A leader that sends a snapshot before its own corruption is detected copies the bad state to that follower, and the
+// two can then outvote a sound replica.
 
 const (
 	askAgainAfter = 1000 * Millisecond // retry interval for a replica whose digest is missing

@@ -6,6 +6,9 @@ import (
 
 // The functions in this file translate changes into commands for Redis and Valkey replicas; see package replicacmd.
 // Commands that only Redis supports are sent only if the sink accepts them. Nothing is sent if Call.Effects is nil.
+//
+// Consumer idle times and iids-duplicates are not replicated exactly. A replica's max-deleted-entry-id may also differ
+// after an ACKED trim, because that is sent partly as XDEL.
 
 func (c *Call) writeIDs(ids ...stream.ID) {
 	var room [41]byte
