@@ -70,20 +70,24 @@ func (k *keeping) noteEarlyRelease(at int64) {
 // Keep retains the current snapshots and the entries after them until Release is called or writes need the space. at is
 // a timestamp in any unit. Keep does no I/O.
 func (l *Log) Keep(at int64) {
-	k := &l.kept
-	k.changed = true
-	keep := func(name string) { k.since[name] = max(k.since[name], at) }
-	keep(fmt.Sprint(timeMark, at))
+	l.kept.keep(fmt.Sprint(timeMark, at), at)
 	for _, seg := range l.segments {
 		if l.pinned(seg) {
-			keep(segmentName(seg.number))
+			l.kept.keep(segmentName(seg.number), at)
 		}
 	}
 	for _, m := range l.order {
 		if m.Snap != nil {
-			keep(SnapName(m.Group, m.Snap.Index, m.Snap.Term))
+			l.kept.keep(SnapName(m.Group, m.Snap.Index, m.Snap.Term), at)
 		}
 	}
+}
+
+// KeepLast adds the segment that the last Flush wrote to the files of Keep(at).
+func (l *Log) KeepLast(at int64) { l.kept.keep(segmentName(l.segment().number), at) }
+
+func (k *keeping) keep(name string, at int64) {
+	k.since[name], k.changed = max(k.since[name], at), true
 }
 
 // Release cancels the Keep calls with times up to and including upTo, and deletes the obsolete files that no later Keep

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -102,6 +103,34 @@ func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
 	}
 }
 
+// The entries before the flush reach a new segment only after the log has been told to keep its files.
+func TestAFlushIsUndoneFromALeaderWhoseDiskWasBehind(t *testing.T) {
+	simtest.Slow(t)
+	plan := Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, Segment: 1 << 16, Snapshot: 1 << 17,
+		LogBytes: 1 << 18}
+	runQuiet(t, plan, func(t *testing.T, w *World) {
+		w.setFsync(t, "always")
+		w.until(restWithin, w.unrest)
+		leader, large := w.leaderOf(0), strings.Repeat("v", 1<<16)
+		c := w.talk(leader)
+		leader.slow = 1500 * time.Millisecond
+		require.Equal(t, "+OK", c.do("SET", "a", "written first"))
+		require.Equal(t, "+OK", c.do("SET", "b", large))
+		want := w.leadersValues(t)
+		w.pass(10 * time.Millisecond)
+		before := time.UnixMilli(leader.member.Node.Now())
+		require.Equal(t, "+OK", c.do("FLUSHALL"))
+		leader.slow = 0
+		w.pass(3 * time.Second)
+		for range 20 {
+			require.Equal(t, "+OK", c.do("SET", "c", large))
+			w.pass(200 * time.Millisecond)
+		}
+		file, _ := recoverFrom(t, []*server{leader}, "--until", before.Format(time.RFC3339Nano))
+		require.ElementsMatch(t, slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(lastingValues(t, file))))
+	})
+}
+
 func TestTheReportHasEachFlushOfAScript(t *testing.T) {
 	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
@@ -121,9 +150,14 @@ func (w *World) recoveredValues(t *testing.T, flags ...string) map[string]string
 
 // runRecovery runs --recover on copies of all disks, and returns the file and the report.
 func (w *World) runRecovery(t *testing.T, flags ...string) ([]byte, string) {
+	return recoverFrom(t, w.servers, flags...)
+}
+
+// recoverFrom is runRecovery for the disks of some servers.
+func recoverFrom(t *testing.T, servers []*server, flags ...string) ([]byte, string) {
 	dir := t.TempDir()
 	defer os.RemoveAll(dir)
-	for _, s := range w.servers {
+	for _, s := range servers {
 		image := s.disk.Seen()
 		for _, name := range image.Names() {
 			path := filepath.Join(dir, s.name, name)
@@ -136,7 +170,7 @@ func (w *World) runRecovery(t *testing.T, flags ...string) ([]byte, string) {
 	cfg, err := config.Load(append(flags, "--recover", filepath.Join(dir, "all.rdb")), nil, nil)
 	require.NoError(t, err)
 	var report strings.Builder
-	complete, err := cluster.Recover(cfg, w.servers[0].member.Node.BareUsers(), &report, io.Discard)
+	complete, err := cluster.Recover(cfg, servers[0].member.Node.BareUsers(), &report, io.Discard)
 	require.NoError(t, err)
 	require.True(t, complete, report.String())
 	file, err := os.ReadFile(cfg.Recovery.Out)
