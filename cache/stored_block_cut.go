@@ -69,10 +69,10 @@ func (c *Cut) UseBlocks() {
 
 // takeInBlock is like take, but puts the items in the block where possible.
 //
-// Records are scattered over the heap, so waiting for them would take most of a save's time. Each one is therefore
-// requested a few records before it is copied, and each page while the previous one is being taken.
+// Records are scattered over the heap, so waiting for them would take most of a save's time. All of a page's records
+// are therefore requested at once, and the next page too. Requesting each record shortly before it is copied is slower,
+// because a single prefetch waits for its TLB miss.
 func (p *cutPart) takeInBlock(into *Items, d *dict, pn uint32) (whole bool) {
-	const ahead, requestedBytes = 12, 4 * lineBytes
 	st, page := d.st, d.st.pages.at(pn)
 	if n := st.head(pn).deadlines; n != 0 {
 		prefetch.Value(st.deadlines.at(n - 1))
@@ -83,20 +83,20 @@ func (p *cutPart) takeInBlock(into *Items, d *dict, pn uint32) (whole bool) {
 			places = append(places, i)
 		}
 	}
-	requested := 0
-	for n, i := range places {
-		for ; requested < min(n+ahead, len(places)); requested++ {
-			st.slabs.Prefetch(page.places[places[requested]].ref, requestedBytes)
-		}
+	for _, i := range places {
+		st.slabs.Prefetch(page.places[i].ref, lineBytes/2)
+	}
+	for _, i := range places {
+		st.slabs.Prefetch(page.places[i].ref, 2*stageBytes)
+	}
+	d.prefetchPageAfter(p.position)
+	for _, i := range places {
 		if into.Bytes() >= blockBytes || into.rawBytes >= longSlice {
 			p.excludeBefore(d, pn, i)
 			return false
 		}
 		if it := d.item(pn, i); !p.takeRecord(into, it) {
 			p.takeItem(into, it)
-		}
-		if n == len(places)/2 {
-			d.prefetchPageAfter(p.position)
 		}
 	}
 	return true
