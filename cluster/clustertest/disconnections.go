@@ -215,6 +215,8 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 func (d *disconnections) judge(s *server) {
 	switch here := s.process; {
 	case !s.up || s.stopping() || s.dying != nil || s.dismissed:
+	case s.member.Audit().Topology.Level == 0:
+		d.w.sometimes("subscriber disconnected: its node has left a dissolved cluster")
 	case here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime:
 		// A new process cannot tell which earlier messages its clients received from the previous process.
 		d.w.sometimes("subscriber disconnected: the first link to an older process skips its messages")
