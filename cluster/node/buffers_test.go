@@ -23,6 +23,7 @@ type silentCluster struct{ node.Cluster }
 
 func (silentCluster) Propose(int, uint64, []byte) bool { return true }
 func (silentCluster) Memory() int64                    { return 0 }
+func (silentCluster) SyncTime() time.Duration          { return 0 }
 func (silentCluster) Facts() *findings.Cluster         { return new(findings.Cluster) }
 
 func (silentCluster) Time(now time.Time, _ time.Duration) time.Time { return now }

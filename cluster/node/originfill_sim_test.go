@@ -104,7 +104,8 @@ func TestStaleCopiesAreUsedOnlyWhileTheOriginIsDown(t *testing.T) {
 }
 
 func TestLoadedValuesOfADumpAreStaleCopiesIfTheServerFollowsTheirOrigin(t *testing.T) {
-	for _, follow := range []bool{false, true} {
+	for _, tt := range []struct{ follow, blocks bool }{{false, false}, {true, false}, {false, true}, {true, true}} {
+		follow := tt.follow
 		settings := withOrigin("ttl 0 stale 1h")
 		if follow {
 			settings = followed("ttl 0 stale 1h")
@@ -123,7 +124,11 @@ func TestLoadedValuesOfADumpAreStaleCopiesIfTheServerFollowsTheirOrigin(t *testi
 			c.Do("SET", "other", "x")
 			c.Do("SELECT", "1")
 			c.Do("SET", "row:0", "x")
-			assert.Equal(t, "+OK", c.Do("SAVE").String())
+			if tt.blocks {
+				saveInBlocks(t, w, c)
+			} else {
+				assert.Equal(t, "+OK", c.Do("SAVE").String())
+			}
 			w.Origin.Change("row:0")
 			w.Restart()
 			c = w.Direct()

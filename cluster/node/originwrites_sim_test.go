@@ -430,9 +430,14 @@ func TestTheOriginGetsFewWritesWhileTheDiskIsFull(t *testing.T) { // origin:O5
 func TestADumpDoesNotHideLaterWrites(t *testing.T) { // origin:O5
 	nodetest.Run(t, nodetest.Options{Seeds: 10, Settings: withWrites("ttl 1h stale 1h")}, func(t *testing.T, w *nodetest.World) {
 		c := w.Direct()
-		for _, command := range [][]string{{"SET", "row:a", "1"}, {"SET", "row:b", "1"}, {"SET", "other", "1"}, {"SAVE"}, {"INCR", "row:a"}, {"INCR", "other"}} {
+		for _, command := range [][]string{{"SET", "row:a", "1"}, {"SET", "row:b", "1"}, {"SET", "other", "1"}, {"SAVE"}} {
 			c.Do(command...)
 		}
+		if w.OneIn(2) {
+			saveInBlocks(t, w, c)
+		}
+		c.Do("INCR", "row:a")
+		c.Do("INCR", "other")
 		w.Restart()
 		c = w.Direct()
 		assert.Equal(t, "2", c.Text("GET", "row:a"))

@@ -24,6 +24,18 @@ func savedFile(w *nodetest.World) []byte {
 	return file
 }
 
+// saveInBlocks adds enough values for a dictionary, and saves a file that has all short strings in blocks.
+func saveInBlocks(t *testing.T, w *nodetest.World, d *nodetest.Direct) {
+	require.Empty(t, d.Do(words("CONFIG SET compression yes save-compressed yes")...).Err())
+	records := hittest.NewRecords(1)
+	for i := range 500 {
+		d.Do("SET", "filler:"+strconv.Itoa(i), records.JSON(i, 16))
+	}
+	w.RunFor(5 * time.Second)
+	require.Empty(t, d.Do("SAVE").Err())
+	require.NotZero(t, itemTypes(t, w)[rdb.TypeBlock])
+}
+
 // The node saves while clients write, loses power at some point, and restarts with other shards and cores.
 func TestSimulatedRestartsFromBlocks(t *testing.T) {
 	o := nodetest.Options{Usual: len(evictionPolicies), SettingsOf: func(seed uint64) []string {
