@@ -117,7 +117,7 @@ type syncingCluster struct{ *fakeCluster }
 
 func (c syncingCluster) SyncTime() time.Duration { return c.sys.Elapsed() / 4 }
 
-func (c syncingCluster) Line(int) node.Line { return slowLine{fakeLine{c.fakeCluster}} }
+func (c syncingCluster) Line(int) node.Line { return slowLine{fakeLine(c)} }
 
 type slowLine struct{ fakeLine }
 
