@@ -211,25 +211,8 @@ func (l *listing) parameters(list *types.TypeParamList) string {
 
 func (l *listing) signature(t types.Type) string { return strings.TrimPrefix(l.text(t), "func") }
 
-// releasedPaths gives internal packages the paths that they have in apiFile. No program can name either path.
-var releasedPaths = strings.NewReplacer(
-	"cache/replicacmd.", "cache/effect.",
-	"cluster/session/auditlog.", "cluster/internal/trail.",
-	"cluster/session/rename.", "cluster/internal/rename.",
-	"cluster/session/splitcheck.", "cluster/internal/hazards.",
-	"cluster/commit.", "cluster/node/commit.",
-	"cluster/commit/entry.", "cluster/node/entry.",
-	"cluster/commit/pendingkeys.", "cluster/commit/pending.",
-	"cluster/crossnode/broadcast.", "cluster/internal/broadcast.",
-	"cluster/crossnode/clienthints.", "cluster/internal/hints.",
-	"cluster/crossnode/settings.", "cluster/internal/settings.",
-	"cluster/origin.", "cluster/internal/fresh.",
-	"cluster/origin.", "cluster/internal/originkeys.",
-	"cluster/backup/restore.", "cluster/netio/restorer.",
-)
-
 func (l *listing) text(t types.Type) string {
-	return releasedPaths.Replace(types.TypeString(nameless(t), types.RelativeTo(l.pkg)))
+	return types.TypeString(nameless(t), types.RelativeTo(l.pkg))
 }
 
 // nameless returns t without the names of parameters and results, which callers do not depend on.
