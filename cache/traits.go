@@ -36,6 +36,10 @@ const (
 
 	GetsField // replies with the value of one field
 
+	FollowsLinks // may use the keys that its keys are linked to; see module.Links
+	AddsLinks    // with FollowsLinks: may link its keys, like TS.CREATERULE
+	Relabels     // may change the labels of an existing time series
+
 	inTable // set by NewTable, so that the Traits of a completed definition are never 0
 )
 
