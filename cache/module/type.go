@@ -1,6 +1,7 @@
 package module
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -39,20 +40,42 @@ func (t *Type) Dump(value []byte) *rdb.Module {
 
 // Restore decodes the RDB representation m and appends the value to dst. pause is used as Reader.Pause.
 func (t *Type) Restore(dst []byte, m *rdb.Module, pause func(work int)) ([]byte, error) {
-	r := Reader{Version: m.Version, Pause: pause, fields: m.Fields}
+	r := Reader{Version: m.Version, Pause: pause, source: FieldsOf(m)}
 	value, err := t.Load(dst, &r)
-	switch {
-	case r.err != nil:
-		err = r.err
-	case err == nil && len(r.fields) > 0:
-		err = errors.New("it has too many fields")
-	case err == nil && len(value)-len(dst) > MaxBytes:
+	if err = r.end(err); err == nil && len(value)-len(dst) > MaxBytes {
 		err = errors.New("it is longer than 512 MiB")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a value of the type %s, version %d: %w", t.Name, m.Version, err)
+		return nil, loadError(t.Name, m.Version, err)
 	}
 	return value, nil
+}
+
+// Restore converts the fields of an RDB value to entries. pause is used as Reader.Pause.
+func (t *MapType) Restore(b Builder, version int, fields Fields, pause Pause) error {
+	r := Reader{Version: version, Pause: pause, source: fields}
+	if err := r.end(t.Load(b, &r)); err != nil {
+		return loadError(t.Name, version, err)
+	}
+	return nil
+}
+
+func loadError(name string, version int, err error) error {
+	return fmt.Errorf("a value of the type %s, version %d: %w", name, version, err)
+}
+
+// Fields returns the next field of a value, or false if there is none.
+type Fields func() (rdb.ModuleField, bool)
+
+// FieldsOf returns the fields of m.
+func FieldsOf(m *rdb.Module) Fields {
+	rest := m.Fields
+	return func() (f rdb.ModuleField, ok bool) {
+		if ok = len(rest) > 0; ok {
+			f, rest = rest[0], rest[1:]
+		}
+		return f, ok
+	}
 }
 
 // Writer collects a value's fields.
@@ -81,8 +104,22 @@ type Reader struct {
 	// Pause reports work done, like Keyspace.Pause. It is nil unless this is a RESTORE that runs in time slices.
 	Pause func(work int)
 
-	fields []rdb.ModuleField
+	source Fields
 	err    error
+}
+
+// Failed reports whether a field was missing or had the wrong form.
+func (r *Reader) Failed() bool { return r.err != nil }
+
+// end returns the result of a Load that returned err.
+func (r *Reader) end(err error) error {
+	if r.err != nil || err != nil {
+		return cmp.Or(r.err, err)
+	}
+	if _, more := r.source(); more {
+		return errors.New("it has too many fields")
+	}
+	return nil
 }
 
 // Uint reads a number.
@@ -94,11 +131,12 @@ func (r *Reader) Double() float64 { return math.Float64frombits(r.next(rdb.Modul
 // Bytes reads a string, which the caller must not modify.
 func (r *Reader) Bytes() []byte { return r.next(rdb.ModuleString).Bytes }
 
-func (r *Reader) next(form rdb.ModuleForm) (f rdb.ModuleField) {
-	if len(r.fields) == 0 || r.fields[0].Form != form {
-		r.fields, r.err = nil, errors.New("a field is missing or has the wrong form")
-		return f
+func (r *Reader) next(form rdb.ModuleForm) rdb.ModuleField {
+	if r.err == nil {
+		if f, ok := r.source(); ok && f.Form == form {
+			return f
+		}
+		r.err = errors.New("a field is missing or has the wrong form")
 	}
-	f, r.fields = r.fields[0], r.fields[1:]
-	return f
+	return rdb.ModuleField{}
 }

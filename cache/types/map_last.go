@@ -1,0 +1,28 @@
+package types
+
+// These methods reach a map's last entry along the right edge of its tree, without comparing keys. The map must not be
+// empty.
+
+// lastLeaf returns the number of the last leaf.
+func (m *Map) lastLeaf() uint32 {
+	m.flush()
+	block := m.root
+	for range m.height {
+		b := m.at(block)
+		block = itemAt(b, count(b)-1).child
+	}
+	return block
+}
+
+func lastPair(leaf []byte) (name, value []byte) {
+	return pair(entry(leaf, int(mapForm.large), count(leaf)-1))
+}
+
+// Last returns the name and value of the last entry.
+func (m *Map) Last() (name, value []byte) { return lastPair(m.at(m.lastLeaf())) }
+
+// EditLast returns the value of the last entry, for a caller that changes its bytes.
+func (m *Map) EditLast() []byte {
+	_, value := lastPair(m.edit(m.lastLeaf()))
+	return value
+}
