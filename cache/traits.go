@@ -36,9 +36,11 @@ const (
 
 	GetsField // replies with the value of one field
 
-	FollowsLinks // may use the keys that its keys are linked to; see module.Links
-	AddsLinks    // with FollowsLinks: may link its keys, like TS.CREATERULE
-	Relabels     // may change the labels of an existing time series
+	FollowsLinks  // may use the keys that its keys are linked to; see module.Links
+	AddsLinks     // with FollowsLinks: may link its keys, like TS.CREATERULE
+	CreatesLinked // with FollowsLinks: may create linked keys, if ts-compaction-policy is set
+	Relabels      // may change the labels of an existing time series
+	QueriesLabels // finds time series in all shards by their labels, like TS.MGET
 
 	inTable // set by NewTable, so that the Traits of a completed definition are never 0
 )

@@ -7,7 +7,7 @@ import "duva/cache/types"
 // parameter from is the number of that key. In a sharded cluster, a name in another slot counts as a missing key.
 //
 // The command's definition must have the trait FollowsLinks, and name must be stored in the value of from, or have been
-// stored there when the call began. A definition with the trait AddsLinks may use any name.
+// stored there when the call began. With the trait AddsLinks or CreatesLinked, any name will do.
 type Links interface {
 	// ReadLinked returns a linked container, or nil if the key is missing or holds another type. It does not count as an
 	// access. The container is valid until the next ReadLinked, or the next change to its key.
