@@ -22,7 +22,11 @@ func (s *Space) Loaded(k *Key, now Millis) {
 
 // LoadedItems is Loaded for those of some items that have the values of their origins.
 func (s *Space) LoadedItems(l *Items) {
-	for i := l.Cursor(); i.Next(); {
+	i := l.Cursor()
+	if l.block.Loaded {
+		i = l.Keys()
+	}
+	for i.Next() {
 		if i.Loaded && i.DB == 0 {
 			k := s.layout.Key(i.Key)
 			s.Loaded(&k, 0)

@@ -33,6 +33,10 @@ type BlockSource struct {
 	// Trusted means that this server wrote the file. The checksum of a block then replaces the check of each value, and
 	// the state of the eviction policy is adopted.
 	Trusted bool
+
+	// Confined means that all keys must belong to the shard Home, as in the snapshot of one shard.
+	Confined bool
+	Home     int
 }
 
 // empty returns a block without content, which reuses b's memory.
@@ -58,6 +62,16 @@ func (w *StoredWriter) AppendBlock(dst []byte, l *Items) []byte {
 
 func (w *StoredWriter) appendBlock(dst []byte, b *dictsnapshot.Block) []byte {
 	return new(rdb.Encoder).AppendStored(dst, nil, rdb.TypeBlock, w.heads.Block(b), b.Body, 0)
+}
+
+// HasCompressed reports whether the owners of a new cut hold any compressed values.
+func (c *Cut) HasCompressed() bool {
+	for i := range c.parts {
+		if st := c.parts[i].store; st != nil && st.compression != nil && st.compression.values > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // UseBlocks makes the cut put most values in blocks. Call it after KeepCompressed.
@@ -116,7 +130,7 @@ func (p *cutPart) beginBlock(b *itemBlock, d *dict) {
 	if layout := d.st.layout; layout.splits == nil { // in a cluster, splits and spread-keys decide too
 		b.Shards, b.Shard = layout.Shards, int(d.home.number)
 	}
-	if p.uses.model != nil {
+	if p.history != nil { // without the hints, the loader converts each age as it does for any item
 		b.Policy = lhd.StoredVersion
 	}
 	b.Dictionaries = b.Dictionaries[:0]

@@ -52,6 +52,8 @@ func (r *StoredReader) AddBlock(e *rdb.Event, from BlockSource, layout *Layout, 
 	case b.Kind != dictsnapshot.Records:
 	case b.Count == 0 || len(b.Body) == 0:
 		return damagedBlock(errEmptyBlock)
+	case from.Confined:
+		addWhole(layout.Owner(from.Home))
 	case b.Shards == layout.Shards && layout.splits == nil:
 		addWhole(layout.Owner(b.Shard))
 		to := blockOf(layout.Owner(b.Shard))
@@ -235,7 +237,7 @@ func (w *blockLoad) prefetchPages(s *Space, keys []Key) {
 // load creates the key of a record.
 func (w *blockLoad) load(s *Space, k *Key, r *dictsnapshot.Record) (err error) {
 	c, sh := &w.call, s.first(k)
-	if sh == nil {
+	if sh == nil || w.block.Confined && int(k.Shard) != w.block.Home {
 		return errOtherShard
 	}
 	st, d := sh.st, sh.home(c.DB, k).need(c.DB)

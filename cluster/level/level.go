@@ -49,6 +49,8 @@ const (
 	// cluster's level.
 	Pairs = 13
 
+	SnapshotBlocks = 13 // a snapshot with compressed values has most keys in blocks; see package dictsnapshot
+
 	Policies = 13 // the meta group stores each member's maxmemory-policy
 
 	// PlainRedisson makes a sharded cluster fail Redisson's probe for shard channels. Redisson instances that use

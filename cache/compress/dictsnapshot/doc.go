@@ -36,10 +36,11 @@
 //
 // # Blocks
 //
-// A dump has most keys in blocks of about 64 KiB. A block is an item of type rdb.TypeBlock, with an empty key and a
-// CRC-32C. Its keys belong to one shard and one database, and are in the order of the writer's hash table. The loader
-// passes it to a shard actor without parsing it. The database and the origin marks of the keys come from the preceding
-// RDB fields, as they do for any item.
+// A dump has most keys in blocks of about 64 KiB, and so has a snapshot with compressed values from level 13 on. A
+// block is an item of type rdb.TypeBlock, with an empty key and a CRC-32C. Its keys belong to one shard and one
+// database, and are in the order of the writer's hash table. The loader passes it to a shard actor without parsing it.
+// The database and the origin marks of the keys come from the preceding RDB fields, as they do for any item. A snapshot
+// has only blocks of Records.
 //
 //	block       | head | BlockVersion | kind | shards | shard | policy | number of records | body |
 //
