@@ -1,0 +1,178 @@
+package timeseries
+
+import (
+	"slices"
+
+	"duva/cache/module"
+	"duva/cache/timeseries/block"
+)
+
+// editor makes the changes to samples that don't fit into the head in place. It loads the tail or one block, changes the
+// decoded samples, and stores them again.
+type editor struct {
+	buffer
+	loadedBytes int // encoded size of the loaded block, or 0 for the tail
+	encoded     []byte
+}
+
+// seek loads the tail or block in which a timestamp belongs. It returns the timestamp's position, and reports whether a
+// sample has it.
+func (e *editor) seek(s Series, t int64) (i int, found bool) {
+	e.loadedBytes = 0
+	load := func(bytes int) bool {
+		e.loadedBytes = bytes
+		e.decode()
+		return false
+	}
+	h := s.head()
+	if h.sealedSamples() == 0 || t >= h.time(0) {
+		e.loadTail(h, 0)
+	} else if s.eachBlockBack(t, &e.block, load); e.loadedBytes == 0 {
+		s.eachBlock(t, endOfTime, &e.block, load) // t precedes all blocks
+	}
+	return slices.BinarySearch(e.times, t)
+}
+
+// put completes seek, by replacing or inserting a sample.
+func (e *editor) put(s Series, i int, found bool, sample Sample) {
+	if found {
+		e.values[i] = sample.Value
+	} else {
+		e.insert(i, sample)
+	}
+	e.store(s)
+}
+
+// store replaces the block or tail that seek has loaded.
+func (e *editor) store(s Series) {
+	if e.loadedBytes == 0 {
+		e.storeTail(s)
+		return
+	}
+	if e.len() == 0 || e.times[0] != e.block.First {
+		s.m.Delete(blockKey(e.block.First), nil)
+	}
+	head(s.m.EditLast()).countSealed(-e.block.Samples, -e.loadedBytes)
+	rest := e.samples
+	if n := rest.len(); n > block.MaxSamples {
+		e.seal(s, rest.slice(0, n/2))
+		rest = rest.slice(n/2, n)
+	}
+	if rest.len() > 0 {
+		e.seal(s, rest)
+	}
+}
+
+func (e *editor) encode(run samples) []byte {
+	e.encoded = e.codec.Append(e.encoded[:0], run.times, run.values)
+	e.work += encodeWork
+	return e.encoded
+}
+
+func (e *editor) seal(s Series, run samples) {
+	s.m.Set(blockKey(run.times[0]), nil, e.encode(run))
+	head(s.m.EditLast()).countSealed(run.len(), len(e.encoded))
+}
+
+// storeTail makes the buffer the tail. It frees what retention hides, and seals a block if the tail has overflowed.
+func (e *editor) storeTail(s Series) {
+	tail := e.samples
+	if n := tail.len(); n > 0 {
+		if floor := floorOf(tail.times[n-1], s.head().retention()); floor > 0 {
+			e.removeBlocks(s, 0, floor-1)
+			tail = tail.slice(tail.before(floor), n)
+		}
+	}
+	var full samples
+	if n := tail.len(); n > maxTail {
+		full, tail = tail.slice(0, block.MaxSamples), tail.slice(block.MaxSamples, n)
+	}
+	module.SetHead(s.m, e.headWith(s.head(), tail))
+	if full.len() > 0 {
+		e.seal(s, full)
+	}
+}
+
+// headWith returns a copy of h that has another tail.
+func (e *editor) headWith(h head, tail samples) head {
+	size := tailAt + tailCapacity(tail.len())*sampleBytes
+	e.encoded = slices.Grow(e.encoded[:0], size)[:size]
+	rest := e.encoded[copy(e.encoded, h[:tailAt]):]
+	for i, t := range tail.times {
+		putInteger(rest, t)
+		putDouble(rest[8:], tail.values[i])
+		rest = rest[sampleBytes:]
+	}
+	clear(rest)
+	head(e.encoded).setTailSamples(tail.len())
+	return e.encoded
+}
+
+// tailCapacity returns the number of samples for which a tail of n has room.
+func tailCapacity(n int) int {
+	step := 32
+	if n <= 16 {
+		step = 4
+	} else if n <= 64 {
+		step = 16
+	}
+	return min((n+step-1)/step*step, maxTail)
+}
+
+// removeBlocks removes the blocks that lie entirely within a range of timestamps.
+func (e *editor) removeBlocks(s Series, from, to int64) {
+	var first int64
+	blocks, samples, size := 0, 0, 0
+	s.eachBlock(from, to, &e.block, func(bytes int) bool {
+		if e.work += summaryWork; e.inside(from, to) {
+			if blocks == 0 {
+				first = e.block.First
+			}
+			blocks, samples, size = blocks+1, samples+e.block.Samples, size+bytes
+		}
+		return true
+	})
+	if blocks > 0 {
+		rank, _ := s.m.Rank(blockKey(first), nil)
+		s.m.Remove(rank, blocks)
+		head(s.m.EditLast()).countSealed(-samples, -size)
+	}
+}
+
+// dropHidden removes the samples that retention hides, so that no later change can reveal them.
+func (e *editor) dropHidden(s Series) {
+	if floor := s.head().floor(); floor > 0 {
+		e.removeRange(s, 0, floor-1)
+	}
+}
+
+// erase removes the samples in a range of timestamps.
+func (e *editor) erase(s Series, from, to int64) {
+	e.dropHidden(s)
+	e.removeRange(s, from, to)
+}
+
+func (e *editor) removeRange(s Series, from, to int64) {
+	e.removeBlocks(s, from, to)
+	for _, edge := range [...]int64{from, to} {
+		if e.seek(s, edge); e.loadedBytes > 0 && e.cut(from, to) {
+			e.store(s)
+		}
+	}
+	if e.loadTail(s.head(), 0); !e.cut(from, to) {
+		return
+	}
+	if e.len() == 0 && s.head().sealedSamples() > 0 { // the newest block becomes the tail
+		s.eachBlockBack(endOfTime, &e.block, func(int) bool { return false })
+		e.decode()
+		e.removeBlocks(s, e.block.First, e.block.Last)
+	}
+	e.storeTail(s)
+}
+
+// cut removes a range of timestamps from the buffer, and reports whether it had any samples.
+func (e *editor) cut(from, to int64) bool {
+	i, j := e.before(from), e.through(to)
+	e.remove(i, j)
+	return i < j
+}

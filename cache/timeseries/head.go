@@ -1,0 +1,136 @@
+package timeseries
+
+import (
+	"encoding/binary"
+	"math"
+	"sort"
+)
+
+// Sample is a value with its timestamp, which is never negative.
+type Sample struct {
+	Time  int64
+	Value float64
+}
+
+// Options holds the settings of a series.
+type Options struct {
+	Retention    int64 // 0 keeps all samples
+	IgnoreTime   int64
+	IgnoreValue  float64
+	ChunkBytes   int64
+	Duplicates   Policy
+	Uncompressed bool
+}
+
+// head is the last entry of a series. The package comment shows its layout.
+type head []byte
+
+const (
+	retentionAt     = 0
+	ignoreTimeAt    = 8
+	ignoreValueAt   = 16
+	sealedSamplesAt = 24
+	sealedBytesAt   = 32
+	chunkBytesAt    = 40
+	tailSamplesAt   = 44
+	policyAt        = 46
+	flagsAt         = 47
+	tailAt          = 48
+
+	sampleBytes = 16
+)
+
+const (
+	uncompressedFlag = 1 << iota
+	rulesFlag        // saves appends the search for the rules
+)
+
+func integer(b []byte) int64        { return int64(binary.LittleEndian.Uint64(b)) }
+func putInteger(b []byte, n int64)  { binary.LittleEndian.PutUint64(b, uint64(n)) }
+func double(b []byte) float64       { return math.Float64frombits(binary.LittleEndian.Uint64(b)) }
+func putDouble(b []byte, v float64) { binary.LittleEndian.PutUint64(b, math.Float64bits(v)) }
+func (h head) retention() int64     { return integer(h[retentionAt:]) }
+func (h head) sealedSamples() int64 { return integer(h[sealedSamplesAt:]) }
+func (h head) sealedBytes() int64   { return integer(h[sealedBytesAt:]) }
+func (h head) tailSamples() int     { return int(binary.LittleEndian.Uint16(h[tailSamplesAt:])) }
+func (h head) setTailSamples(n int) { binary.LittleEndian.PutUint16(h[tailSamplesAt:], uint16(n)) }
+func (h head) hasRules() bool       { return h[flagsAt]&rulesFlag != 0 }
+func (h head) hasRoom() bool        { return tailAt+h.tailSamples()*sampleBytes < len(h) }
+func (h head) time(i int) int64     { return integer(h[tailAt+i*sampleBytes:]) }
+func (h head) sample(i int) Sample  { return Sample{h.time(i), double(h[tailAt+i*sampleBytes+8:])} }
+
+func (h head) setFlag(flag byte, on bool) {
+	if h[flagsAt] &^= flag; on {
+		h[flagsAt] |= flag
+	}
+}
+
+func (h head) options() Options {
+	return Options{
+		Retention:    h.retention(),
+		IgnoreTime:   integer(h[ignoreTimeAt:]),
+		IgnoreValue:  double(h[ignoreValueAt:]),
+		ChunkBytes:   int64(binary.LittleEndian.Uint32(h[chunkBytesAt:])),
+		Duplicates:   Policy(h[policyAt]),
+		Uncompressed: h[flagsAt]&uncompressedFlag != 0,
+	}
+}
+
+func (h head) setOptions(o Options) {
+	putInteger(h[retentionAt:], o.Retention)
+	putInteger(h[ignoreTimeAt:], o.IgnoreTime)
+	putDouble(h[ignoreValueAt:], o.IgnoreValue)
+	binary.LittleEndian.PutUint32(h[chunkBytesAt:], uint32(o.ChunkBytes))
+	h[policyAt] = byte(o.Duplicates)
+	h.setFlag(uncompressedFlag, o.Uncompressed)
+}
+
+// countSealed adds to the totals of the sealed blocks.
+func (h head) countSealed(samples, bytes int) {
+	putInteger(h[sealedSamplesAt:], h.sealedSamples()+int64(samples))
+	putInteger(h[sealedBytesAt:], h.sealedBytes()+int64(bytes))
+}
+
+func (h head) last() (Sample, bool) {
+	n := h.tailSamples()
+	if n == 0 {
+		return Sample{}, false
+	}
+	return h.sample(n - 1), true
+}
+
+// floor returns the oldest timestamp that retention does not hide.
+func (h head) floor() int64 {
+	last, _ := h.last()
+	return floorOf(last.Time, h.retention())
+}
+
+func floorOf(last, retention int64) int64 {
+	if retention == 0 {
+		return 0
+	}
+	return max(last-retention, 0)
+}
+
+// search returns the position of the tail's first sample at or after t.
+func (h head) search(t int64) int {
+	n := h.tailSamples()
+	if n == 0 || t <= h.time(0) {
+		return 0
+	}
+	return sort.Search(n, func(i int) bool { return h.time(i) >= t })
+}
+
+// push appends a sample to a tail that has room for it.
+func (h head) push(s Sample) {
+	n := h.tailSamples()
+	b := h[tailAt+n*sampleBytes:][:sampleBytes]
+	putInteger(b, s.Time)
+	putDouble(b[8:], s.Value)
+	h.setTailSamples(n + 1)
+}
+
+// ignores reports whether IGNORE drops a sample that is not older than the last one. It applies only under PolicyLast.
+func (h head) ignores(s, last Sample) bool {
+	return s.Time-last.Time <= integer(h[ignoreTimeAt:]) && math.Abs(s.Value-last.Value) <= double(h[ignoreValueAt:])
+}
