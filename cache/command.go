@@ -16,7 +16,8 @@ type Command struct {
 	Flags  Flags
 	Traits Traits // 0: NewTable takes those of the row in Commands with the same name
 
-	private privateTraits
+	private  privateTraits
+	dataType *dataType // nil unless the command is in an entry of dataTypes
 
 	// NewTable derives Arity and the positions of the keys from Syntax, Categories from Group, and Group and Since of a subcommand from its
 	// container. A row only sets values that differ: see derive.
@@ -102,11 +103,15 @@ type Command struct {
 	demand demand // likewise
 	pace   pace   // likewise
 
-	form    replicacmd.Form // how a Redis replica receives the write; NewTable sets it for the commands of modules
+	form    replicacmd.Form // how a Redis replica receives the write; NewTable sets it for the commands of dataTypes
 	fate    Fate            // of all its keys, unless the arguments are wrong
 	event   string          // the name of its keyspace event, if that is not Name: see eventOf
 	cost    Cost            // in the budget of a script
 	foresee foresight       // nil: the work follows from Long and cost
+
+	// differs reports whether a call may have another effect in Redis. A Redis replica then receives the changed keys
+	// instead of the command. It may be nil.
+	differs func(args [][]byte) bool
 
 	// Open is the same command for a server that stands alone, if an option has a pattern of keys. It is nil unless Scope is
 	// ScopePatterns.
@@ -177,7 +182,7 @@ var flagNames = [...]string{"write", "readonly", "denyoom", "module", "admin", "
 // Categories are the ACL categories of a command.
 type Categories uint32
 
-// The constants are in the order in which Redis prints them.
+// The constants are in the order in which Redis prints them. The categories of modules follow; see categoryNames.
 const (
 	CategoryKeyspace Categories = 1 << iota
 	CategoryRead
@@ -187,6 +192,7 @@ const (
 	CategoryList
 	CategoryHash
 	CategoryString
+	CategoryArray
 	CategoryBitmap
 	CategoryHyperLogLog
 	CategoryGeo
@@ -200,17 +206,14 @@ const (
 	CategoryConnection
 	CategoryTransaction
 	CategoryScripting
-	categoryJSON
-	categoryBloom
-	categorySearch
 )
 
-var categoryNames = [...]string{"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap",
-	"hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection",
-	"transaction", "scripting", "json", "bloom", "search"}
+var coreCategoryNames = [...]string{"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "array",
+	"bitmap", "hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection",
+	"transaction", "scripting"}
 
 // CategoryNames returns the names of all categories, in Redis's order.
-func CategoryNames() []string { return categoryNames[:] }
+func CategoryNames() []string { return categoryNames }
 
 // AllCategories returns the categories of a command, with those that follow from its flags.
 func (c *Command) AllCategories() Categories {

@@ -68,7 +68,7 @@ func AppendInfo(r *resp.Reply, c *Command) {
 	r.Int(int64(c.FirstKey))
 	r.Int(int64(c.LastKey))
 	r.Int(int64(step))
-	appendBits(r, uint32(c.AllCategories()), categoryNames[:], "@")
+	appendBits(r, uint32(c.AllCategories()), categoryNames, "@")
 	tips := strings.Fields(c.Tips)
 	r.Set(len(tips))
 	for _, tip := range tips {
@@ -270,9 +270,6 @@ func appendArguments(r *resp.Reply, args []Argument, specs int, keys *int) {
 	}
 }
 
-// moduleOfGroup has, for the groups of commands that are a module in Redis, the name under which MODULE LIST shows it.
-var moduleOfGroup = map[string]string{"json": "ReJSON", "search": "search", "bloom": "bf"}
-
 // appendList replies to COMMAND LIST [FILTERBY <MODULE name | ACLCAT category | PATTERN pattern>] with the names of
 // commands and subcommands.
 func (t *Table) appendList(args [][]byte, r *resp.Reply) {
@@ -284,7 +281,7 @@ func (t *Table) appendList(args [][]byte, r *resp.Reply) {
 		}
 		switch value := args[2]; {
 		case Is(args[1], "module"):
-			wanted = func(c *Command) bool { return len(value) > 0 && moduleOfGroup[c.Group] == string(value) }
+			wanted = func(c *Command) bool { return len(value) > 0 && moduleOfGroup(c.Group) == string(value) }
 		case Is(args[1], "aclcat"):
 			category := CategoryNamed(value)
 			wanted = func(c *Command) bool { return c.AllCategories()&category != 0 }

@@ -71,7 +71,7 @@ func (d *Draft) Drop(k *Key) {
 func (d *Draft) Run(c *Call, from *Space) (reply []byte, changed []Key, events []Event, ok bool) {
 	d.changed, d.foreign = nil, false
 	d.space.Notify(from.store(&c.Keys[0]).notify)
-	d.space.SetBloomDefaults(from.store(&c.Keys[0]).bloom)
+	d.space.SetTypeSettings(from.store(&c.Keys[0]).typeSettings)
 	r := resp.Reply{Proto: c.Reply.Proto}
 	trial := Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, Now: c.Now, Seed: c.Seed, Reply: &r, Client: c.Client, Verdict: Accepted}
 	d.space.Do(&trial)

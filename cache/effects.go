@@ -64,6 +64,9 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 		if c.Cmd.Group == "json" && json.DiffersInRedis(c.Cmd.Name, c.Args) {
 			return false
 		}
+		if c.Cmd.differs != nil && c.Cmd.differs(c.Args) {
+			return false
+		}
 		e.Command(c.Args)
 	case replicacmd.Deadline:
 		e.writeDeadline(k.Bytes, s.locate(c.DB, k))

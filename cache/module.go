@@ -5,28 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"duva/cache/bloom"
 	"duva/cache/json"
 	"duva/cache/module"
 	"duva/persist/rdb"
 	"duva/resp"
 )
-
-// moduleTypes lists the types whose values have kindModule. The first byte of such a value is its index in this list,
-// and JSON's index must not change because snapshots store it. A new type needs an entry here, and its commands must be
-// added to moduleCommands.
-var moduleTypes = checkedTypes(json.Type, bloom.Type)
-
-// checkedTypes panics if a type's name can't be encoded in an RDB file, so that the program fails at startup rather
-// than at its first snapshot.
-func checkedTypes(all ...*module.Type) []*module.Type {
-	for _, t := range all {
-		new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: t.Name, Version: t.Version})
-	}
-	return all
-}
-
-var moduleCommands = slices.Concat(jsonCommands, bloomCommands)
 
 // moduleNumber returns the index of the named type in moduleTypes, or -1.
 func moduleNumber(name string) int {
@@ -209,7 +192,7 @@ func (s *Space) moduleCall(c *Call) *moduleCall {
 		m = new(moduleCall)
 	}
 	request := module.Request{Args: c.Args, Reply: c.Reply, Now: c.Now, Seed: c.chance()}
-	request.Bloom = module.BloomDefaults(st.bloom)
+	request.Bloom = module.BloomDefaults(st.settings().Bloom)
 	m.call = module.Call{Request: request, Keyspace: m}
 	m.s, m.c, m.peeks, m.writing = s, c, false, false
 	return m

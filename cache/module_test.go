@@ -19,6 +19,8 @@ import (
 // A note is a text without exclamation marks, which commands read as a whole. Tiles are bytes that commands change in place.
 var noteType, tilesType = testType("test-note", true), testType("test_tile", false)
 
+func init() { moduleTypes = append(moduleTypes, noteType, tilesType) }
+
 func testType(name string, parsed bool) *module.Type {
 	t := &module.Type{Name: name, Version: 2, Parsed: parsed,
 		Save: func(w *module.Writer, value []byte) {
@@ -36,7 +38,6 @@ func testType(name string, parsed bool) *module.Type {
 			}
 			return append(dst, text...), nil
 		}}
-	moduleTypes = append(moduleTypes, t)
 	return t
 }
 
@@ -171,9 +172,9 @@ func TestGeneralCommandsWorkOnValuesOfModules(t *testing.T) {
 
 func TestATypeNeedsANameThatFitsADump(t *testing.T) {
 	for _, name := range []string{"", "short", "ten-chars-", "test note", "test-noé"} {
-		assert.Panics(t, func() { checkedTypes(noteType, &module.Type{Name: name}) }, name)
+		assert.Panics(t, func() { checkedType(&module.Type{Name: name}) }, name)
 	}
-	assert.Equal(t, []*module.Type{noteType, tilesType}, checkedTypes(noteType, tilesType))
+	assert.Equal(t, noteType, checkedType(noteType))
 }
 
 func TestDigestsAndStatesTellTheTypesOfModulesApart(t *testing.T) {
@@ -276,7 +277,7 @@ func TestChangesOfValuesOfModulesAreReported(t *testing.T) {
 	events := tc.all.TakeEvents(nil)
 	require.Len(t, events, 2)
 	assert.Equal(t, "note.append", events[0].Name)
-	assert.Equal(t, categoryJSON, tc.table.Lookup([]byte("note.append")).Categories)
+	assert.Equal(t, CategoryNamed([]byte("json")), tc.table.Lookup([]byte("note.append")).Categories)
 }
 
 func TestCommandsOfModulesTellTheirGrowth(t *testing.T) {

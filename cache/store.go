@@ -9,6 +9,7 @@ import (
 	"duva/cache/internal/slab"
 	"duva/cache/prefix"
 	"duva/cache/stream/streamcmd"
+	"duva/cache/typeconfig"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -116,8 +117,9 @@ type store struct {
 
 	valkeyDumps bool // see Space.SetValkeyDumps
 
+	typeSettings *typeconfig.Settings // nil for the defaults; see store.settings
+
 	streams streamcmd.Settings
-	bloom   BloomDefaults
 	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend
 
 	prefixes              *prefixSampler // nil: SetEviction has not been called

@@ -61,7 +61,7 @@ func (c *Command) derive(container *Command) {
 		}
 	}
 	if c.Categories == 0 && c.Sub == nil {
-		c.Categories = groupCategories[c.Group]
+		c.Categories = categoryOfGroup(c.Group)
 	}
 	if c.KeyAccess == "" || c.FirstKey+c.CountAt+c.StreamsFrom != 0 {
 		return
@@ -94,7 +94,7 @@ func (c *Command) derive(container *Command) {
 var groupCategories = map[string]Categories{"generic": CategoryKeyspace, "string": CategoryString, "bitmap": CategoryBitmap,
 	"hyperloglog": CategoryHyperLogLog, "list": CategoryList, "hash": CategoryHash, "set": CategorySet, "sorted-set": CategorySortedSet,
 	"stream": CategoryStream, "geo": CategoryGeo, "connection": CategoryConnection, "scripting": CategoryScripting,
-	"transactions": CategoryTransaction, "json": categoryJSON, "bloom": categoryBloom, "search": categorySearch}
+	"transactions": CategoryTransaction}
 
 // countWords returns the least number of words that arguments have, and reports whether there may be more. The first one of several
 // alternatives is the shortest.

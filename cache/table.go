@@ -66,7 +66,7 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	t.all = append(t.all, &c)
 	c.inherit()
 	c.derive(container)
-	if c.Flags&Module != 0 { // the commands of modules use neither time nor chance
+	if c.form == replicacmd.Values && (c.Flags&Module != 0 || c.dataType != nil) {
 		c.form = replicacmd.Itself
 	}
 	c.pace = c.derivePace()

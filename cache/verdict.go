@@ -65,8 +65,12 @@ func (v Verdict) Fault(c *Call) string {
 	if v == Unloaded && c.Sent != nil {
 		return c.Sent.Fault
 	}
-	if v == Lasting && c.Cmd.Flags&Module != 0 {
-		return "ORIGIN refused: a key can have a JSON document or a Bloom filter only if its origin is a Redis server; write JSON text with SET"
+	if v == Lasting && c.Cmd.dataType != nil {
+		text := "ORIGIN refused: a key can have " + c.Cmd.TypeNoun() + " only if its origin is a Redis server"
+		if c.Cmd.Group == "json" {
+			text += "; write JSON text with SET"
+		}
+		return text
 	}
 	return verdictTexts[v]
 }
@@ -90,7 +94,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	if s.fences(c) {
 		return NoReplicas
 	}
-	if c.Cmd.Level != 0 && s.HasOrigins() && s.lasting(c) {
+	if c.Cmd.Level != 0 && c.Cmd.Flags&Write != 0 && s.HasOrigins() && s.lasting(c) {
 		return Lasting
 	}
 	needs := c.Cmd.Flags&DenyOOM != 0

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"duva/cache/typeconfig"
 )
 
 // Config has the values of all settings: one field for each row of Settings.
@@ -63,9 +65,9 @@ type Config struct {
 	StreamIDMPMaxSize  int64 // the most messages that it remembers for each producer
 
 	SearchDialect int64 // of a query that states none
+	SearchTimeout int64 // milliseconds, for a query that states none; 0: no limit
 
-	BloomErrorRate float64 // of a filter that is created without one
-	BloomCapacity  int64   // likewise
+	Types typeconfig.Settings // see TypeSettings
 
 	// Origins are in the order of their lines: the first one whose pattern fits a key counts.
 	Origins []Origin

@@ -52,7 +52,8 @@ const (
 	slot-migration-max-failover-repl-bytes=0 stream-node-max-bytes=4096b
 	tls-auto-reload-interval=0 tls-session-cache-size=20480 tls-session-cache-timeout=300 tls-session-caching=yes
 	lazyexpire-nested-arbitrary-keys=yes
-	rdb-del-sync-files=no tls-dh-params-file= vset-force-single-threaded-execution=no`
+	rdb-del-sync-files=no tls-dh-params-file= ts-encoding=compressed ts-libmr-protocol=INTERNAL ts-num-threads=3
+	vset-force-single-threaded-execution=no`
 
 	// promisingSettings protect data or access, or choose addresses. CONFIG SET accepts only their defaults.
 	// Startup skips other values with a warning, except those of unsupportedProtections.
@@ -63,7 +64,7 @@ const (
 	oom-score-adj=no
 	bf-expansion-factor=2`
 
-	// startSettings concern the process, are for tests of Redis, are obsolete, or tune cuckoo filters or KeyDB. CONFIG
+	// startSettings concern the process, are for tests of Redis, are obsolete, or tune KeyDB. CONFIG
 	// GET and SET do not know them.
 	startSettings = `
 	always-show-logo aof-rewrite-cpulist bgsave-cpulist bio-cpulist cluster-config-file cluster-databases cluster-message-gossip-perc
@@ -76,7 +77,6 @@ const (
 	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident use-exit-on-panic
 	watchdog-period
 	aof-load-broken aof-load-broken-max-size client-default-resp gopher-enabled req-res-logfile tracking-table-max-fill
-	cf-bucket-size cf-expansion-factor cf-initial-size cf-max-expansions cf-max-iterations
 	min-clients-per-thread replica-weighting-factor server-thread-affinity server-threads`
 )
 

@@ -1,6 +1,9 @@
 package config
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // The modules of Redis and Valkey have many tuning settings, and each release adds more. They are therefore recognized
 // by their prefix. Redis's own modules use a dash, as in search-timeout, and all others a dot, as in json.max-path-limit.
@@ -10,9 +13,9 @@ var (
 )
 
 // isModuleSetting reports whether name belongs to a module that comes with Redis or Valkey, and is not a typo in one of
-// Duva's settings.
+// Duva's settings. None of those has a dot.
 func isModuleSetting(name string) bool {
-	return knownModuleSetting.MatchString(name) && nearest(name) == ""
+	return knownModuleSetting.MatchString(name) && (strings.Contains(name, ".") || nearest(name) == "")
 }
 
 // hasModuleForm is like isModuleSetting, but for any module.

@@ -29,10 +29,10 @@ func TestAnUnknownNameInAFilePreventsStartup(t *testing.T) {
 }
 
 func TestSettingsOfModulesAreSkipped(t *testing.T) {
-	c := loadText(t, "search.timeout 5\nsearch-_numeric-compress no\ncf-initial-size 4\nts-encoding COMPRESSED\n"+
+	c := loadText(t, "search.timeout 5\nsearch-_numeric-compress no\nsearch-workers 4\nts-num-threads 8\n"+
 		"other.option 1\nloadmodule rejson.so\nrequirepass 'a\u00a0b'")
 	assert.Equal(t, []string{"ignoring settings that apply only to Redis: search.timeout search--numeric-compress " +
-		"cf-initial-size ts-encoding other.option loadmodule"}, c.Warnings)
+		"search-workers ts-num-threads other.option loadmodule"}, c.Warnings)
 	assert.Equal(t, "a\u00a0b", c.RequirePass)
 }
 

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"duva/cache/typeconfig"
 )
 
 // Errors of wrong values. CONFIG SET returns them, so the texts are Redis's where it has one.
@@ -71,6 +73,12 @@ func (s *Setting) parse(words []string) (any, error) {
 			return nil, errors.New("argument must be a number above 0 and below 1")
 		}
 		return f, nil
+	case tolerance:
+		return parseTolerance(text)
+	case chunkSize:
+		return parseChunkSize(text)
+	case compactions:
+		return typeconfig.ParseCompactions(text)
 	case Octal:
 		n, err := strconv.ParseUint(text, 8, 32)
 		if err != nil {
@@ -330,6 +338,9 @@ func (s *Setting) put(c *Config, value any) {
 // text returns the value in the form of CONFIG GET, which parse accepts: memory in bytes, times in the
 // setting's unit, yes or no.
 func (s *Setting) text(c *Config) string {
+	if s.Kind == tolerance {
+		return toleranceText(*s.field(c).(*float64))
+	}
 	switch p := s.field(c).(type) {
 	case *time.Duration:
 		return strconv.FormatInt(int64(*p/s.tick()), 10)

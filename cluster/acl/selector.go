@@ -140,7 +140,7 @@ func (s *selector) allow(c *Catalog, name string, yes, lenient bool) (fault stri
 	switch {
 	case isCategory:
 		chosen := cache.CategoryNamed([]byte(category))
-		if chosen == 0 && category != "array" { // only Redis has that one, and all its commands
+		if chosen == 0 {
 			fault = unknownName
 		}
 		for _, cmd := range c.Table.All() {

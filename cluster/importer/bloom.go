@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
+	"duva/cache/typeconfig"
 )
 
 // SetBloomDefaults sets the BF.INSERT options that correspond to the source's configuration. They apply to the filters
@@ -29,6 +30,6 @@ func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	return args
 }
 
-// SetBloomDefaults sets the defaults for filters that the append-only files create implicitly. They come from the
-// configuration, as they do when Redis loads the files.
-func (r *Replay) SetBloomDefaults(defaults cache.BloomDefaults) { r.space.SetBloomDefaults(defaults) }
+// SetTypeSettings sets the defaults for the values that the append-only files create without options. They come from
+// the configuration of the server that reads the files.
+func (r *Replay) SetTypeSettings(to *typeconfig.Settings) { r.space.SetTypeSettings(to) }

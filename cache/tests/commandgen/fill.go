@@ -55,8 +55,6 @@ func (g *Generator) fill(key string) []Command {
 		return []Command{{"set", key, g.pick(g.bytes(g.length), g.bytes(g.skewed(g.length)), g.element())}}
 	case "hyperloglog":
 		return each("pfadd", alone)
-	case "bloom":
-		return each("bf.madd", alone)
 	case "list":
 		return each("rpush", func(string) []string { return []string{g.element()} })
 	case "set":
@@ -73,7 +71,15 @@ func (g *Generator) fill(key string) []Command {
 	case "stream":
 		return g.fillStream(key, 1+n/4)
 	}
-	panic("sequence: Generator.fill needs a case for the new group " + g.group)
+	s, found := samplers[g.group]
+	if !found {
+		panic("commandgen: samplers has no entry for the group " + g.group)
+	}
+	elements := make([]string, n)
+	for i := range elements {
+		elements[i] = g.elementAt(i * stride)
+	}
+	return s.fill(g, key, elements)
 }
 
 func (g *Generator) fillStream(key string, entries int) (commands []Command) {
@@ -87,11 +93,6 @@ func (g *Generator) fillStream(key string, entries int) (commands []Command) {
 // payload returns a RESTORE payload of the current group's type.
 func (g *Generator) payload() string {
 	return string(g.lastReply(append(g.fill("key"), Command{"dump", "key"})...).Text)
-}
-
-// bloomHeader returns the first chunk for BF.LOADCHUNK.
-func (g *Generator) bloomHeader() string {
-	return string(g.lastReply(Command{"bf.add", "key", "item"}, Command{"bf.scandump", "key", "0"}).List[1].Text)
 }
 
 // lastReply runs commands on an empty keyspace, and returns the reply to the last one.

@@ -43,6 +43,11 @@ var wordsByName = map[string]string{
 
 // value returns a value for an argument that is not a key.
 func (b *builder) value(a cache.Argument) string {
+	if own := samplers[b.row.Group].value; own != nil {
+		if v := own(b, a); v != "" {
+			return v
+		}
+	}
 	if list := cmp.Or(b.choices[a.Name], wordsByName[a.Name]); list != "" {
 		return b.word(list)
 	}
@@ -60,8 +65,6 @@ func (b *builder) value(a cache.Argument) string {
 		return b.degrees()
 	case "serialized-value":
 		return b.payload()
-	case "data":
-		return b.bloomHeader()
 	case "lowerbound", "upperbound":
 		return b.integer(b.size)
 	}

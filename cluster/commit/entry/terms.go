@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/stream"
+	"duva/cache/typeconfig"
 	"duva/cluster/level"
 	"duva/resp"
 )
@@ -13,7 +14,8 @@ import (
 // Header holds the feature level and the settings under which an entry's commands run. The node that builds the entry
 // chooses them for all replicas, and writes them as the entry's first command:
 //
-//	LEVEL n [FULL] [NODES limit] [BLOOM rate capacity] [IDMP seconds names]
+//	LEVEL n [FULL] [NODES limit] [BLOOM rate capacity] [CUCKOO size bucket iterations expansion expansions]
+//		[SERIES retention chunk duplicates time value compactions] [IDMP seconds names]
 //
 // A release that doesn't know this command stops there, so it can never apply the entry with a different effect.
 type Header struct {
@@ -21,7 +23,7 @@ type Header struct {
 	Full  bool // no memory was left; see cache.Call.Full
 
 	Streams cache.StreamSettings // from the configuration of the node that built the entry
-	Bloom   cache.BloomDefaults  // likewise
+	Types   *typeconfig.Settings // likewise; nil if all have their defaults
 }
 
 // usualHeaders and fullHeaders are pre-encoded for each level: without any options, and with only FULL.
@@ -35,9 +37,8 @@ var usualHeaders, fullHeaders = func() (usual, full [level.Newest + 1][]byte) {
 
 // encoded returns the LEVEL command for t.
 func (t Header) encoded() []byte {
-	bloom := t.Bloom != cache.BloomDefaults{}
 	switch {
-	case t.Streams != cache.StreamSettings{} || bloom:
+	case t.Streams != cache.StreamSettings{} || t.Types != nil:
 		words := []string{"level", strconv.Itoa(t.Level)}
 		if t.Full {
 			words = append(words, "full")
@@ -45,9 +46,8 @@ func (t Header) encoded() []byte {
 		if nodes := t.Streams.Nodes; nodes != 0 {
 			words = append(words, "nodes", strconv.FormatInt(int64(nodes), 10))
 		}
-		if bloom {
-			rate := strconv.FormatFloat(t.Bloom.Rate, 'g', -1, 64)
-			words = append(words, "bloom", rate, strconv.FormatInt(t.Bloom.Capacity, 10))
+		if t.Types != nil {
+			words = appendTypeSettings(words, t.Types, t.Level)
 		}
 		if w := t.Streams.Window; w != (stream.Window{}) {
 			words = append(words, "idmp", strconv.FormatInt(w.Seconds, 10), strconv.FormatInt(w.Names, 10))
@@ -84,11 +84,8 @@ func parseHeader(args [][]byte) (t Header, ok bool) {
 		nodes, number := cache.ParseInt(args[1])
 		t.Streams.Nodes, args, ok = stream.NodeLimit(nodes), args[2:], ok && number
 	}
-	if len(args) >= 3 && cache.Is(args[0], "bloom") && stated >= level.BloomDefaults {
-		rate, _ := strconv.ParseFloat(string(args[1]), 64)
-		capacity, _ := cache.ParseInt(args[2])
-		t.Bloom, args = cache.BloomDefaults{Rate: rate, Capacity: capacity}, args[3:]
-		ok = ok && rate > 0 && rate < 1 && capacity > 0
+	if len(args) > 0 {
+		t.Types, args = cutTypeSettings(args, t.Level)
 	}
 	if len(args) == 3 && cache.Is(args[0], "idmp") {
 		seconds, _ := cache.ParseInt(args[1])
@@ -111,7 +108,7 @@ func HeaderOf(data []byte) Header {
 // Configure applies the header's settings to space.
 func (t Header) Configure(space *cache.Space) {
 	space.SetStreamSettings(t.Streams)
-	space.SetBloomDefaults(t.Bloom)
+	space.SetTypeSettings(t.Types)
 }
 
 // cutHeader decodes and strips the header if commands starts with one. Reporting damage is left to the Reader.
@@ -120,7 +117,7 @@ func cutHeader(commands []byte) (t Header, rest []byte) {
 	if !bytes.HasPrefix(commands[max(0, bytes.IndexByte(commands, '\r')):], []byte(name)) {
 		return t, commands
 	}
-	var buf [11][]byte
+	var buf [24][]byte
 	args, rest, ok := resp.CutCommand(buf[:0], commands)
 	if !ok || len(args) < 2 {
 		return t, commands

@@ -14,7 +14,6 @@ import (
 	"runtime/debug"
 	"time"
 
-	"duva/cache"
 	"duva/cluster/importer"
 	"duva/cluster/node"
 	"duva/config"
@@ -165,7 +164,7 @@ func (a *AppendOnly) replay(ctx context.Context,
 	report func(*rdb.Loss)) (r *importer.Replay, warnings []string, err error) {
 	r = importer.NewReplay(a.cfg.Databases, [2]uint64{rand.Uint64(), rand.Uint64()}, time.Now().UnixMilli())
 	r.Losses = lossesFor(a.cfg, report)
-	r.SetBloomDefaults(cache.BloomDefaultsOf(a.cfg.BloomErrorRate, a.cfg.BloomCapacity))
+	r.SetTypeSettings(a.cfg.TypeSettings())
 	for i, name := range a.files {
 		left, err := a.read(ctx, r, name)
 		switch {

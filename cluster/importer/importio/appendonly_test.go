@@ -142,7 +142,7 @@ func TestFiltersInAppendOnlyFilesGetTheConfiguredCapacity(t *testing.T) {
 	commands := request("BF.INSERT", "f", "NONSCALING", "ITEMS", "a")
 	dumpOf := func(commands string, capacity int64) string {
 		cfg := redisDirectory(t, "yes", "appendonly.aof", commands)
-		cfg.BloomCapacity = capacity
+		cfg.Types.Bloom.Capacity = capacity
 		_, err := EnterDirectory(t.Context(), cfg, false, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
 		file, err := os.ReadFile(filepath.Join(cfg.Dir, "dump.rdb"))

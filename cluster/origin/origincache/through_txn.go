@@ -73,7 +73,7 @@ func (ld *loader) Lasting(c *cache.Call) bool {
 	}
 	cfg := ld.engine.origins[id].cfg
 	return cfg.Writes() && cfg.Types() != config.AllTypes &&
-		(c.Cmd.Flags&cache.Module != 0 || origin.ExpiresFields(c.Cmd.Name, c.Args))
+		(c.Cmd.TypeNoun() != "" || origin.ExpiresFields(c.Cmd.Name, c.Args))
 }
 
 // anyEntire reports whether Entire is true for any of a call's keys, such as BLMOVE's destination.

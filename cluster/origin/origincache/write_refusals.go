@@ -98,7 +98,7 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
 		}
 		// Write-through calls, module commands and the commands in a script have their own checks.
-		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil {
+		if !o.cfg.Behind || c.Cmd.TypeNoun() != "" || c.Cmd.Handler != nil {
 			continue
 		}
 		errMsg := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))

@@ -254,7 +254,7 @@ func TestATableRefusesDeadlinesOfFieldsAndValuesOfModules(t *testing.T) {
 				assert.Contains(t, p.ask(strings.Fields(line)...), "-ORIGIN refused: fields of a hash can have deadlines only if", line)
 			}
 			for _, line := range []string{"JSON.SET a:2 $ 1", "BF.ADD a:3 x"} {
-				assert.Contains(t, p.ask(strings.Fields(line)...), "ORIGIN refused: a key can have a JSON document or a Bloom filter only if", line)
+				assert.Regexp(t, "ORIGIN refused: a key can have a (JSON document|Bloom filter) only if", p.ask(strings.Fields(line)...), line)
 			}
 			p.ask("MULTI")
 			p.ask("HEXPIRE", "a:1", "100", "FIELDS", "1", "name")

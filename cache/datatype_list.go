@@ -1,0 +1,7 @@
+package cache
+
+// dataTypes lists the types beyond Redis's classic ones. Each is declared next to its commands.
+var dataTypes = []*dataType{
+	&jsonType,
+	&bloomType,
+}
