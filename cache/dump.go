@@ -229,6 +229,8 @@ func restoreLevel(args [][]byte) (level int, option string) {
 		return 4, "a value of Redis 7.4 or later"
 	} else if holdsCBOR(p) {
 		return 5, "a JSON document of Redis 8.8"
+	} else if t := typeOfPayload(p); t != nil && t.level > 4 {
+		return t.level, t.noun
 	} else if holdsModule(p) {
 		return 4, rdb.TypeModule.String()
 	}
@@ -245,6 +247,9 @@ func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 	st := s.store(k)
 	if c.Below(dialectsLevel) && rdb.InDialect(payload, maxStringBytes) {
 		return value{}, rdb.ErrOpcode
+	}
+	if err := c.payloadTooNew(payload); err != nil {
+		return value{}, err
 	}
 	if holdsElements(payload) {
 		return st.containers.parse(c, payload)

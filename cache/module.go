@@ -191,8 +191,7 @@ func (s *Space) moduleCall(c *Call) *moduleCall {
 	if c.Job != nil {
 		m = new(moduleCall)
 	}
-	request := module.Request{Args: c.Args, Reply: c.Reply, Now: c.Now, Seed: c.chance()}
-	request.Bloom = module.BloomDefaults(st.settings().Bloom)
+	request := module.Request{Args: c.Args, Reply: c.Reply, Now: c.Now, Seed: c.chance(), Settings: st.settings()}
 	m.call = module.Call{Request: request, Keyspace: m}
 	m.s, m.c, m.peeks, m.writing = s, c, false, false
 	return m

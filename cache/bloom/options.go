@@ -18,21 +18,11 @@ type options struct {
 	items      [][]byte
 }
 
-// The defaults of RedisBloom.
-const (
-	DefaultRate     = 0.01
-	DefaultCapacity = 100
-)
+const defaultExpansion = 2
 
-var defaults = options{rate: DefaultRate, capacity: DefaultCapacity, expansion: 2}
-
-// defaultsOf returns the default options for a call, taking the server's settings into account.
+// defaultsOf returns the default options for a call, which follow from the server's settings.
 func defaultsOf(c *module.Call) options {
-	o := defaults
-	if c.Bloom.Capacity != 0 {
-		o.rate, o.capacity = min(c.Bloom.Rate, maxRate), c.Bloom.Capacity
-	}
-	return o
+	return options{rate: min(c.Settings.Bloom.Rate, maxRate), capacity: c.Settings.Bloom.Capacity, expansion: defaultExpansion}
 }
 
 // RedisBloom's limits. A higher rate is silently lowered to maxRate.
@@ -57,7 +47,7 @@ var (
 
 // parseReserve reads the arguments of BF.RESERVE.
 func parseReserve(args [][]byte) (o options, err error) {
-	o = defaults
+	o.expansion = defaultExpansion
 	if err = o.setRate(args[2]); err == nil {
 		err = o.setCapacity(args[3])
 	}

@@ -16,14 +16,7 @@ type Request struct {
 	Now   int64  // Unix milliseconds; the same on all replicas
 	Seed  uint64 // the source of randomness; the same on all replicas
 
-	Bloom BloomDefaults // the same on all replicas
-}
-
-// BloomDefaults holds the parameters for Bloom filters that are created without options. It must have the same fields
-// as cache.BloomDefaults.
-type BloomDefaults struct {
-	Rate     float64
-	Capacity int64
+	Settings *Settings // never nil; the same on all replicas
 }
 
 // Keyspace is a command's interface to the keyspace.

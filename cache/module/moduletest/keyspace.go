@@ -38,6 +38,9 @@ func New() *Keyspace {
 // Do runs a command, and returns its encoded reply.
 func (s *Keyspace) Do(run func(*module.MapCall), args ...string) string {
 	s.Request.Args, s.Request.Reply = nil, &resp.Reply{Proto: s.Proto}
+	if s.Request.Settings == nil {
+		s.Request.Settings = module.DefaultSettings()
+	}
 	for _, arg := range args {
 		s.Request.Args = append(s.Request.Args, []byte(arg))
 	}
