@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/acl"
 	"duva/cluster/level"
 	"duva/cluster/node/nodetest"
 	"duva/persist/vfs"
@@ -302,9 +303,11 @@ func TestSimulatedEditsOfUsers(t *testing.T) {
 			runConfigured(t, p, 10, edition(0), func(t *testing.T, w *World) {
 				var revoked []string
 				pass := func(d time.Duration) {
+					checked := map[*acl.Users]bool{} // a value of this type never changes
 					w.RunUntil(func() bool {
 						for _, s := range w.servers {
-							if s.up && s.member.Obstacle() == "" {
+							if s.up && !checked[s.member.Node.Users()] && s.member.Obstacle() == "" {
+								checked[s.member.Node.Users()] = true
 								require.Empty(t, s.accepted(revoked...), s.name)
 								require.NotEmpty(t, s.accepted("viewer look"), s.name)
 							}
