@@ -212,7 +212,7 @@ func TestRestoreChecksValuesOfModules(t *testing.T) {
 	assert.Equal(t, "ERR RESTORE with a module value needs level 4, the cluster has 3", cmd.Refusal(args, 3))
 	var r resp.Reply
 	c := tc.call(cmd, args, &r)
-	c.Marks = Legacy
+	c.Level = legacyLevel
 	tc.run(c)
 	assert.Equal(t, "-ERR Bad data format: a module value: not supported\r\n", string(r.Bytes()))
 	assert.Equal(t, ":0\r\n", tc.do("EXISTS", "k"))

@@ -47,7 +47,7 @@ const errDecoded = "OOM command not allowed: the list is compressed, and a raw c
 // limited by its entry's memory bound instead, because all replicas must make the same decision. A transaction that
 // writes may go on to delete the value, so it always gets its copy.
 func (c *Call) machineHolds(bytes int) bool {
-	inLog := c.Level != 0 || c.Marks&Legacy != 0
+	inLog := c.Level != 0
 	if inLog && c.Cmd.Flags&Write != 0 || c.amidWrites || c.Reply.Bounds == nil {
 		return true
 	}

@@ -20,7 +20,7 @@ func TestSetsKeepTheirMemoryUsageAndCursorsAtLevel3(t *testing.T) {
 	legacy := func(args ...string) {
 		for i, args := range [][]string{args, {"SSCAN", "k", "0"}, {"SCARD", "k"}} {
 			batch := tc.batch(args...)
-			batch.First.Marks |= Legacy
+			batch.First.Level = legacyLevel
 			if i == 2 {
 				batch.First.Cmd = &usage
 			}

@@ -137,7 +137,7 @@ func TestAnEmptyNodeDoesNotHoldSmallerIDs(t *testing.T) {
 		tc.do("XADD", "k", "6-0", "f", "v")
 		tc.do("XDEL", "k", "6-0")
 		tc.do("XTRIM", "k", "MINID", "6-0")
-		tc.sayMarked(Legacy, "XSETID k 0-0") // level 4 refuses an id below a deleted one
+		tc.sayAt(legacyLevel, "XSETID k 0-0") // level 4 refuses an id below a deleted one
 		for i, id := range ids {
 			tc.do("XADD", "k", id, "f", side(long, "v", i == len(ids)-1))
 		}

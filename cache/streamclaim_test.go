@@ -18,12 +18,12 @@ import (
 )
 
 // say runs commands that semicolons separate, and returns the last reply in a short form.
-func (tc *testClient) say(lines string) string { return tc.sayMarked(0, lines) }
+func (tc *testClient) say(lines string) string { return tc.sayAt(0, lines) }
 
-func (tc *testClient) sayMarked(marks Marks, lines string) (reply string) {
+func (tc *testClient) sayAt(level uint8, lines string) (reply string) {
 	for line := range strings.SplitSeq(lines, ";") {
 		c := tc.prepared(line)
-		c.Now, c.Marks = tc.now, marks
+		c.Now, c.Level = tc.now, level
 		tc.all.Do(c)
 		v, _, err := resp.Decode(c.Reply.AppendTo(nil))
 		require.NoError(tc.t, err)
@@ -168,7 +168,7 @@ func TestLegacyCallsOnStreamsKeepTheirEffects(t *testing.T) {
 	} {
 		tc := newTestClient(t)
 		tc.all.SetStreamSettings(StreamSettingsOf(100, 5, 5))
-		assert.Equal(t, want, tc.sayMarked(Legacy, threePending+";"+lines), lines)
+		assert.Equal(t, want, tc.sayAt(legacyLevel, threePending+";"+lines), lines)
 		assert.EqualValues(t, rdb.TypeStream, bulk(t, tc.do("DUMP", "k"))[0], lines)
 	}
 }
@@ -178,7 +178,7 @@ func TestALegacyRestoreDropsTheTimesOfSuccesses(t *testing.T) {
 	tc := newTestClient(t)
 	tc.say(threePending + "; XGROUP CREATECONSUMER k g d")
 	c := tc.prepared("RESTORE copy 0 payload")
-	c.Args[3], c.Marks = []byte(tc.snapshotOf("k")), Legacy
+	c.Args[3], c.Level = []byte(tc.snapshotOf("k")), legacyLevel
 	tc.all.Do(c)
 	assert.Contains(t, tc.say("XINFO CONSUMERS k g"), "name d pending :0 idle :0 inactive :-1")
 	assert.Contains(t, tc.say("XINFO CONSUMERS copy g"), "name d pending :0 idle :0 inactive :0")

@@ -26,11 +26,6 @@ const (
 	Joined                      // the call is in a transaction, and not the first one there: see Recorder
 	Scripted                    // a script makes the call
 	Unlimited                   // the call may use memory although SetRefusing is in force
-
-	// Legacy has the same effect as a Call.Level of 3.
-	//
-	// Deprecated: Set Call.Level.
-	Legacy
 )
 
 // Watch sets the watcher for all owners of the Space; nil removes it. Without a watcher a call only pays for a

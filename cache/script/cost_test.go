@@ -195,7 +195,7 @@ func TestACommandThatExceedsTheBudgetDoesNotBegin(t *testing.T) { // scripts:L4
 func TestEntriesOfEarlierLevelsKeepTheirEffect(t *testing.T) {
 	simtest.Slow(t)
 	s := newLarge(t, 300)
-	s.marks = cache.Legacy
+	s.level = 3
 	limitSteps(t, 20_000)
 	for commands, want := range map[string]int{"SUNIONSTORE {a}d {a}set": 2344, "KEYS none": 2729, "ZSCAN {a}zset 0 MATCH none": 1896, "PUBLISH a b": 2396} {
 		rounds, _ := s.loop(commands, 1e6)

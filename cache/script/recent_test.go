@@ -5,8 +5,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"duva/cache"
 )
 
 func TestLegacyCallsKeepTheLuaOfRedis70(t *testing.T) {
@@ -21,7 +19,7 @@ func TestLegacyCallsKeepTheLuaOfRedis70(t *testing.T) {
 	} {
 		s := newServer()
 		assert.Contains(t, s.eval(2, tt.text, "0"), tt.want)
-		s.marks = cache.Legacy
+		s.level = 3
 		assert.Contains(t, s.eval(2, tt.text, "0"), tt.legacy)
 	}
 }

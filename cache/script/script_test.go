@@ -142,7 +142,7 @@ func TestInAClusterAScriptChangesOnlyItsShard(t *testing.T) {
 	for _, command := range []string{"'FLUSHALL'", "'FLUSHDB'", "'SWAPDB', 0, 1", "'MOVE', '{a}0', 1", "'COPY', '{a}0', '{a}1', 'DB', 1"} {
 		s := newMember()
 		if strings.Contains(command, "{a}0") {
-			s.marks = cache.Legacy // below level 4 a cluster has only database 0
+			s.level = 3 // below level 4 a cluster has only database 0
 		}
 		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "1", "{a}0"), "-ERR ", command)
 		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "0"), "-ERR ", command)
@@ -159,7 +159,7 @@ func TestInAClusterAScriptThatMayWriteSeesTheSameOnAllReplicas(t *testing.T) {
 	assert.Equal(t, "+{a}0 {a}1 {a}2 {a}3 {a}4 {a}5 {a}6 {a}7 {a}8 {a}9\r\n", s.eval(2, "return {ok = table.concat(redis.call('KEYS', '{?}?'), ' ')}", "1", "{a}0"))
 	for _, command := range []string{"'RANDOMKEY'", "'SCAN', 0", "'OBJECT', 'IDLETIME', KEYS[1]"} {
 		text := "return redis.call(" + command + ")"
-		s.marks = cache.Legacy
+		s.level = 3
 		assert.Contains(t, s.eval(2, text, "1", "{a}0"), "differs between replicas", command)
 		assert.NotContains(t, s.eval(2, "#!lua flags=no-writes\n"+text, "1", "{a}0"), "-ERR", command)
 	}

@@ -4,14 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"duva/cache"
 )
 
 func TestScriptsSeeTheVersionOfTheirLevel(t *testing.T) {
 	const text = "return {ok = string.format('%s %x', redis.REDIS_VERSION, redis.REDIS_VERSION_NUM)}"
 	s := newMember()
 	assert.Equal(t, "+8.6.0 80600\r\n", s.eval(2, text, "1", "{a}0"))
-	s.marks = cache.Legacy
+	s.level = 3
 	assert.Equal(t, "+7.4.0 70400\r\n", s.eval(2, text, "1", "{a}0"))
 }
