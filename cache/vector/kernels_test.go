@@ -1,0 +1,70 @@
+package vector
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// observe returns a checksum of the centers, sketches, bounds and distances in an index.
+func observe(spec Spec, count uint32) uint32 {
+	r, o, sum := rand.New(rand.NewPCG(1, 1)), newOwner(spec), crc32.NewIEEE()
+	next := func() []float32 {
+		v := make([]float32, spec.Dim)
+		for i := range v {
+			v[i] = float32(r.IntN(2001)-900) / 700 // NormFloat64 may differ between architectures
+		}
+		return v
+	}
+	o.hasGuests = true
+	for id := range count {
+		o.set(id, next())
+	}
+	_ = binary.Write(sum, binary.LittleEndian, o.find(Query{Vector: next(), K: 5, Radius: Anywhere}))
+	e := &o.search.estimator
+	for _, c := range o.all {
+		e.enter(c, e.query.dot(c, c), spec.Metric)
+		for _, l := range c.lists {
+			for _, b := range l.blocks {
+				mask := kernel.scan(e, b, b)
+				for lane, bound := range e.bounds {
+					if !math.IsNaN(float64(bound)) {
+						_ = binary.Write(sum, binary.LittleEndian, []uint32{mask, b.ids[lane], math.Float32bits(bound)})
+					}
+				}
+			}
+		}
+	}
+	return sum.Sum32()
+}
+
+// The checksums are recorded so that the test also compares architectures.
+func TestAllProcessorsComputeTheSameBits(t *testing.T) {
+	defer func() { kernel = fastest() }()
+	for _, c := range []struct {
+		spec        Spec
+		count, want uint32
+	}{
+		{Spec{Dim: 1, Metric: L2}, 40, 0xc88b0539},
+		{Spec{Dim: 23, Metric: IP}, 600, 0x6a0f6494},
+		{Spec{Dim: 70, Metric: Cosine}, 600, 0x8f40391e},
+		{Spec{Dim: 384, Metric: L2}, 40, 0x14075721},
+		{Spec{Dim: 2100, Metric: Cosine}, 20, 0x73721c48},
+	} {
+		for _, kernel = range []kernels{portable, fastest()} {
+			assert.Equal(t, c.want, observe(c.spec, c.count), "%+v", c.spec)
+		}
+	}
+}
+
+func TestTheLargestProductOfBytesDoesNotOverflow(t *testing.T) {
+	a, b := make([]int16, MaxDim), make([]int8, MaxDim)
+	for i := range a {
+		a[i], b[i] = queryTop, -centerTop
+	}
+	assert.Equal(t, int64(-MaxDim*queryTop*centerTop), kernel.dotBytes(a, b, &b[0]))
+}
