@@ -52,7 +52,7 @@ func (x *Index) open(center []float32) *cell {
 	for i, component := range p.quantized {
 		c.center[i] = int8(component)
 	}
-	c.squared = mul(square(float64(c.scale)), float64(kernel.dotBytes(p.quantized, c.center, &c.center[0])))
+	c.squared = mul(square(float64(c.scale)), float64(DotBytes(p.quantized, c.center)))
 	if c.squared > 0 {
 		c.inverse = 1 / math.Sqrt(c.squared)
 	}

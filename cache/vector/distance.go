@@ -58,6 +58,18 @@ func squaredDistance(a, b []float32) float64 {
 	return sum
 }
 
+// DotBytes returns the inner product of a and b. The components of a must be within ±2047.
+func DotBytes(a []int16, b []int8) (sum int64) {
+	whole := len(a) &^ (padding - 1)
+	if whole > 0 {
+		sum = kernel.dotBytes(a[:whole], b[:whole], &b[0])
+	}
+	for i := whole; i < len(a); i++ {
+		sum += int64(a[i]) * int64(b[i])
+	}
+	return sum
+}
+
 // Widen sets each component of dst to scale times that of src.
 func Widen(dst []float32, src []int8, scale float32) {
 	whole := len(dst) &^ (width - 1)

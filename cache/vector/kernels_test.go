@@ -66,5 +66,7 @@ func TestTheLargestProductOfBytesDoesNotOverflow(t *testing.T) {
 	for i := range a {
 		a[i], b[i] = queryTop, -centerTop
 	}
-	assert.Equal(t, int64(-MaxDim*queryTop*centerTop), kernel.dotBytes(a, b, &b[0]))
+	for _, n := range []int{1, padding + 1, MaxDim} {
+		assert.Equal(t, -int64(n)*queryTop*centerTop, DotBytes(a[:n], b[:n]))
+	}
 }
