@@ -212,6 +212,27 @@ func (a *Accumulator) addSummary(n needs, k *block.Block) bool {
 	return true
 }
 
+// amend adds a late value, in place of old if that exists, without looking at the bucket's other samples. It leaves the
+// first and last number and the area as they are, and can only widen the bounds.
+func (a *Accumulator) amend(n needs, v float64, old neighbor) {
+	if old.exists && isNumber(old.Value) && a.numbers > 0 {
+		d := old.Value - a.first
+		a.sum, a.shrunk = a.sum-old.Value, a.shrunk-float64(old.Value*shrink)
+		a.distances, a.squares = a.distances-d, a.squares-float64(d*d)
+		a.numbers--
+	} else if old.exists && a.nans > 0 {
+		a.nans--
+	}
+	if a.numbers == 0 {
+		a.distances, a.squares = 0, 0
+	}
+	last := a.last
+	a.add(n&^needsArea, Sample{last.Time, v})
+	if last.exists {
+		a.last = last
+	}
+}
+
 // saw reports whether the bucket has a sample that counts for an aggregator.
 func (a *Accumulator) saw(g Aggregator) bool {
 	return a.numbers > 0 && g != CountNaN || a.nans > 0 && (g == CountNaN || g == CountAll)

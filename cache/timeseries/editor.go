@@ -24,8 +24,7 @@ func (e *editor) seek(s Series, t int64) (i int, found bool) {
 		e.decode()
 		return false
 	}
-	h := s.head()
-	if h.sealedSamples() == 0 || t >= h.time(0) {
+	if h := s.head(); h.covers(t) {
 		e.loadTail(h, 0)
 	} else if s.eachBlockBack(t, &e.block, load); e.loadedBytes == 0 {
 		s.eachBlock(t, endOfTime, &e.block, load) // t precedes all blocks

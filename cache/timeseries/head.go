@@ -117,18 +117,25 @@ func (h head) search(t int64) int {
 	n := h.tailSamples()
 	if n == 0 || t <= h.time(0) {
 		return 0
+	} else if t > h.time(n-1) {
+		return n
 	}
 	return sort.Search(n, func(i int) bool { return h.time(i) >= t })
 }
 
-// push appends a sample to a tail that has room for it.
-func (h head) push(s Sample) {
-	n := h.tailSamples()
-	b := h[tailAt+n*sampleBytes:][:sampleBytes]
+// put replaces the tail's sample at a position, or inserts one there if the tail has room for it.
+func (h head) put(i int, replace bool, s Sample) {
+	b := h[tailAt+i*sampleBytes:]
+	if n := h.tailSamples(); !replace {
+		copy(b[sampleBytes:], b[:(n-i)*sampleBytes])
+		h.setTailSamples(n + 1)
+	}
 	putInteger(b, s.Time)
 	putDouble(b[8:], s.Value)
-	h.setTailSamples(n + 1)
 }
+
+// covers reports whether a timestamp belongs in the tail, rather than in a sealed block.
+func (h head) covers(t int64) bool { return h.sealedSamples() == 0 || t >= h.time(0) }
 
 // ignores reports whether IGNORE drops a sample that is not older than the last one. It applies only under PolicyLast.
 func (h head) ignores(s, last Sample) bool {

@@ -60,7 +60,7 @@ func (l Labels) Len() (n int) {
 
 // Reply appends the labels as an array of pairs, or in RESP3 as a map.
 func (l Labels) Reply(r *resp.Reply) {
-	replyPairs(r, l.Len())
+	ReplyPairs(r, l.Len())
 	for name, value := range l.All() {
 		if r.Proto != 3 {
 			r.Array(2)
@@ -70,8 +70,8 @@ func (l Labels) Reply(r *resp.Reply) {
 	}
 }
 
-// replyPairs starts a map in RESP3, and in RESP2 an array that has one element for each pair.
-func replyPairs(r *resp.Reply, n int) {
+// ReplyPairs starts a map in RESP3, and in RESP2 an array that has one element for each pair.
+func ReplyPairs(r *resp.Reply, n int) {
 	if r.Proto == 3 {
 		r.Map(n)
 	} else {

@@ -39,10 +39,11 @@ func (rows *Rows) reverse(from int) {
 // Reply appends the rows as an array.
 func (rows *Rows) Reply(r *resp.Reply) {
 	r.Array(rows.Len())
-	rows.replyElements(r, 0, rows.Len())
+	rows.ReplyElements(r, 0, rows.Len())
 }
 
-func (rows *Rows) replyElements(r *resp.Reply, from, to int) {
+// ReplyElements appends the rows from one position up to another, without the header of their array.
+func (rows *Rows) ReplyElements(r *resp.Reply, from, to int) {
 	var memory [2048]byte
 	const longestRow = 32 * (2 + maxAggregators)
 	var start [8]byte
@@ -93,7 +94,7 @@ func (sc *Scanner) send(scan *module.Scan, rows *Rows, done bool) {
 	send := func(rows *Rows) {
 		n, most := min(rows.Len(), left), stepWork/(rowWork*rows.Width)
 		for at := 0; at < n; at += most {
-			rows.replyElements(scan.Reply, at, min(at+most, n))
+			rows.ReplyElements(scan.Reply, at, min(at+most, n))
 			scan.Send(min(most, n-at) * rowWork * rows.Width)
 		}
 		left -= n

@@ -26,6 +26,7 @@ type Scanner struct {
 	partial bool     // the attempt has left out older samples
 	base    int      // number of rows that the caller had before the query
 	fault   string
+	stopped bool
 
 	buffer
 	lookup buffer // for the neighbors of buckets
@@ -59,14 +60,19 @@ func (sc *Scanner) Scan(q *Query, s Series, open *Sample, rows *Rows, pause modu
 	return sc.fault
 }
 
+// Stop makes Scan return when its pause does. The new rows are then not valid.
+func (sc *Scanner) Stop() { sc.stopped = true }
+
 func (sc *Scanner) runToEnd(s Series, rows *Rows, pause module.Pause) {
-	for done := false; !done; pause(sc.spent()) {
+	for done := false; !done && !sc.stopped; pause(sc.spent()) {
 		done = sc.run(s, rows, stepWork)
 	}
 }
 
 func (sc *Scanner) begin(q *Query, open *Sample) {
-	sc.q, sc.needs, sc.latest, sc.reach, sc.fault, sc.stream = *q, 0, neighbor{}, 0, "", false
+	sc.q, sc.needs, sc.latest, sc.reach = *q, 0, neighbor{}, 0
+	sc.fault, sc.stopped, sc.stream = "", false, false
+	sc.spent() // an earlier query may have been abandoned
 	for _, g := range q.Aggregators {
 		sc.needs |= g.needs()
 	}

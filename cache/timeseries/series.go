@@ -91,7 +91,7 @@ func (s Series) DropLinks() {
 // eachBlock calls visit for the sealed blocks that overlap a range of timestamps, oldest first, with their encoded
 // size. k is the memory for the block. It returns false if visit did.
 func (s Series) eachBlock(from, to int64, k *block.Block, visit func(bytes int) bool) (finished bool) {
-	if h := s.head(); h.sealedSamples() == 0 || from >= h.time(0) {
+	if s.head().covers(from) {
 		return true
 	}
 	finished = true

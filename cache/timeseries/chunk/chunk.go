@@ -137,10 +137,11 @@ func (r *Reader) Next() bool {
 		r.Bits += 2
 	case 0b11:
 		r.Bits += 2 + 5 + 6
-		r.Leading = int(code >> 2 & 31)
-		if r.Trailing = 63 - r.Leading - int(code>>7&63); r.Trailing < 0 {
+		leading, length := int(code>>2&31), int(code>>7&63)+1
+		if leading+length > 64 {
 			return false
 		}
+		r.Leading, r.Trailing = leading, 64-leading-length
 	default:
 		r.Bits++
 		return r.Bits <= 8*len(r.data)
