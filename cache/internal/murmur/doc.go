@@ -1,3 +1,4 @@
-// Package murmur implements Austin Appleby's MurmurHash64A. The HyperLogLog and Bloom filter formats require it, so its
-// results are part of stored data. It offers no protection against adversarial input.
+// Package murmur implements Austin Appleby's MurmurHash64A and MurmurHash2. The formats of HyperLogLog and the other
+// probabilistic types require them, so their results are part of stored data. They offer no protection against
+// adversarial input.
 package murmur

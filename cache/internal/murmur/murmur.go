@@ -19,3 +19,22 @@ func Sum64(b []byte, seed uint64) uint64 {
 	h = (h ^ h>>47) * m
 	return h ^ h>>47
 }
+
+// Sum32 returns the 32-bit MurmurHash2 of b.
+func Sum32(b []byte, seed uint32) uint32 {
+	const m = 0x5bd1e995
+	h := seed ^ uint32(len(b))
+	for ; len(b) >= 4; b = b[4:] {
+		k := binary.LittleEndian.Uint32(b) * m
+		k ^= k >> 24
+		h = h*m ^ k*m
+	}
+	if len(b) > 0 {
+		for i, c := range b {
+			h ^= uint32(c) << (8 * i)
+		}
+		h *= m
+	}
+	h = (h ^ h>>13) * m
+	return h ^ h>>15
+}
