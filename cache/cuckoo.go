@@ -1,0 +1,71 @@
+package cache
+
+import "duva/cache/cuckoo"
+
+var cuckooType = dataType{
+	number: 2, bytes: cuckoo.Type, noun: "a cuckoo filter", level: 13,
+	group: "cuckoo", category: "cuckoo", module: "bf", commands: cuckooCommands,
+}
+
+const cuckooInsertSyntax = "key [CAPACITY capacity:integer] [NOCREATE] ITEMS item [item ...]"
+
+// cuckooCommands defines the cuckoo filter commands. The Since field is the RedisBloom version that added each one.
+var cuckooCommands = []Command{
+	{Name: "cf.add", Syntax: "key item", Flags: Write | DenyOOM, KeyAccess: "RW insert", Traits: Brief,
+		Run: moduleRun(cuckoo.Add.Run), growth: moduleGrowth(cuckoo.Add.Growth),
+		Since: "1.0.0", Complexity: "O(L) where L is the number of layers",
+		Summary: "Adds an item to a cuckoo filter"},
+	{Name: "cf.addnx", Syntax: "key item", Flags: Write | DenyOOM, KeyAccess: "RW insert", Traits: Brief,
+		Run: moduleRun(cuckoo.AddNX.Run), growth: moduleGrowth(cuckoo.AddNX.Growth),
+		Since: "1.0.0", Complexity: "O(L) where L is the number of layers",
+		Summary: "Adds an item to a cuckoo filter unless it appears to be there"},
+	{Name: "cf.compact", Syntax: "key", Flags: Write, KeyAccess: "RW update", private: claims,
+		Run:   moduleRun(cuckoo.Compact),
+		Since: "1.0.0", Complexity: "O(N*L) where N is the size of the filter, and L the number of layers",
+		Summary: "Moves the items of a cuckoo filter to older layers, and frees the layers that become empty"},
+	{Name: "cf.count", Syntax: "key item", Flags: ReadOnly, KeyAccess: "RO access", Traits: Brief,
+		Run:   moduleRun(cuckoo.Count),
+		Since: "1.0.0", Complexity: "O(L) where L is the number of layers",
+		Summary: "Returns how often an item may be in a cuckoo filter"},
+	{Name: "cf.debug", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO", Traits: Brief, Run: moduleRun(cuckoo.Debug),
+		Since: "1.0.0", Complexity: "O(1)",
+		Summary: "Returns the parameters of a cuckoo filter as one string"},
+	{Name: "cf.del", Syntax: "key item", Flags: Write, KeyAccess: "RW delete", Traits: Brief, private: claims,
+		Run:   moduleRun(cuckoo.Delete),
+		Since: "1.0.0", Complexity: "O(L) amortized, where L is the number of layers",
+		Summary: "Deletes one copy of an item from a cuckoo filter"},
+	{Name: "cf.exists", Syntax: "key item", Flags: ReadOnly, KeyAccess: "RO access", Traits: Brief,
+		Run:   moduleRun(cuckoo.Exists),
+		Since: "1.0.0", Complexity: "O(L) where L is the number of layers",
+		Summary: "Reports whether an item may be in a cuckoo filter"},
+	{Name: "cf.info", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Traits: Brief,
+		Run:   moduleRun(cuckoo.Info),
+		Since: "1.0.0", Complexity: "O(1)",
+		Summary: "Returns the size, the parameters and the number of items of a cuckoo filter"},
+	{Name: "cf.insert", Syntax: cuckooInsertSyntax, Flags: Write | DenyOOM, KeyAccess: "RW insert",
+		Run: moduleRun(cuckoo.Insert.Run), growth: moduleGrowth(cuckoo.Insert.Growth),
+		Since: "1.0.0", Complexity: "O(L) for each item, where L is the number of layers",
+		Summary: "Adds items to a cuckoo filter, and creates it with the given capacity"},
+	{Name: "cf.insertnx", Syntax: cuckooInsertSyntax, Flags: Write | DenyOOM, KeyAccess: "RW insert",
+		Run: moduleRun(cuckoo.InsertNX.Run), growth: moduleGrowth(cuckoo.InsertNX.Growth),
+		Since: "1.0.0", Complexity: "O(L) for each item, where L is the number of layers",
+		Summary: "Adds items to a cuckoo filter unless they appear to be there"},
+	{Name: "cf.loadchunk", Syntax: "key iterator:integer data", Flags: Write | DenyOOM, KeyAccess: "RW update",
+		Run: moduleRun(cuckoo.LoadChunk), growth: moduleGrowth(cuckoo.LoadChunkGrowth),
+		Since: "1.0.0", Complexity: "O(N) where N is the size of the chunk",
+		Summary: "Restores a part of a cuckoo filter that CF.SCANDUMP has returned"},
+	{Name: "cf.mexists", Syntax: "key item [item ...]", Flags: ReadOnly, KeyAccess: "RO access", Traits: Brief,
+		Run:   moduleRun(cuckoo.MExists),
+		Since: "1.0.0", Complexity: "O(L) for each item, where L is the number of layers",
+		Summary: "Reports for several items whether they may be in a cuckoo filter"},
+	{Name: "cf.reserve", Flags: Write | DenyOOM | Fast, KeyAccess: "RW insert",
+		Syntax: "key capacity:integer [BUCKETSIZE bucketsize:integer] [MAXITERATIONS maxiterations:integer] " +
+			"[EXPANSION expansion:integer]",
+		Run: moduleRun(cuckoo.Reserve), growth: moduleGrowth(cuckoo.ReserveGrowth),
+		Since: "1.0.0", Complexity: "O(1)",
+		Summary: "Creates an empty cuckoo filter"},
+	{Name: "cf.scandump", Syntax: "key iterator:integer", Flags: ReadOnly, KeyAccess: "RO access",
+		Run:   moduleRun(cuckoo.ScanDump),
+		Since: "1.0.0", Complexity: "O(N) where N is the size of the chunk",
+		Summary: "Returns a cuckoo filter in chunks for CF.LOADCHUNK"},
+}
