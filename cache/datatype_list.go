@@ -4,4 +4,8 @@ package cache
 var dataTypes = []*dataType{
 	&jsonType,
 	&bloomType,
+	&cuckooType,
+	&countMinType,
+	&topKType,
+	&tDigestType,
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"duva/cache/internal/sketch"
 	"duva/cache/module"
 )
 
@@ -93,7 +94,7 @@ func insert(c *module.Call, o options, array bool) {
 		if c.TakesLong() {
 			return
 		}
-		f.Value = newDraft(c, v, size)
+		f.Value = sketch.NewDraft(c, v, size)
 	}
 	if created && failed(c, f.reserve(&o)) {
 		return
@@ -110,8 +111,8 @@ func insert(c *module.Call, o options, array bool) {
 	if array {
 		c.Reply.InsertArray(start, n)
 	}
-	if d, ok := f.Value.(*draft); ok && changed {
-		v.Set(d.b)
+	if d, ok := f.Value.(*sketch.Draft); ok && changed {
+		v.Set(d.Bytes())
 	}
 	if created {
 		c.Event(0, "bloom.reserve")
@@ -132,7 +133,7 @@ func Exists(c *module.Call) {
 func MExists(c *module.Call) {
 	v, ok := c.Open(0, Type)
 	f, items := filter{v}, c.Args[2:]
-	if !ok || f.work(items) > longWork && c.TakesLong() {
+	if !ok || f.work(items) > sketch.LongWork && c.TakesLong() {
 		return
 	}
 	c.Reply.Array(len(items))

@@ -133,10 +133,6 @@ func (f filter) summary() (s summary) {
 // layer, and all of its bits in the last one.
 func itemWork(layers int, last *layer) int { return 2 + layers + int(last.hashes)/4 }
 
-// longWork is the amount of work above which a command may run in time slices, so that other commands can run in
-// between.
-const longWork = 8000
-
 // work estimates the work needed to add or look up items.
 func (f filter) work(items [][]byte) int64 {
 	s := f.summary()

@@ -1,6 +1,9 @@
 package bloom
 
-import "duva/cache/module"
+import (
+	"duva/cache/internal/sketch"
+	"duva/cache/module"
+)
 
 // A short command can allocate hundreds of megabytes. The functions in this file compute that size in advance, so that
 // the server can evict keys or reject the command. They return 0 for a call that will fail.
@@ -58,7 +61,7 @@ func (f filter) growth(c *module.Call, o *options) (bytes, layers int) {
 	var err error
 	if s.layers > 0 {
 		h = f.header()
-		for _, item := range o.items[:min(len(o.items), longWork/itemWork(s.layers, &s.last))] {
+		for _, item := range o.items[:min(len(o.items), sketch.LongWork/itemWork(s.layers, &s.last))] {
 			if f.contains(c, item) {
 				wanted--
 			}
