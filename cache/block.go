@@ -37,6 +37,7 @@ type containers struct {
 
 	element []byte // see hold
 	streams stream.Memory
+	mapCall *mapCall // reused by the calls of mapTypes; may be nil
 	ranks   []uint32 // scratch memory of LREM
 
 	prefix  []byte // see leafCompressor.Prefix

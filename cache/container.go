@@ -211,7 +211,7 @@ func (s *Space) replace(c *Call, k *Key, kind Kind, v *types.Container, grown bo
 func (s *Space) copyContainer(it item, to *Key) value {
 	old, m := it.container(), s.store(to).containers
 	it.row().open(&old)
-	flags := it.s.meta & (metaKind | metaRaw) // the item may move during a pause
+	flags := it.s.meta & (metaKind | metaInt | metaRaw) // the item may move during a pause
 	v := m.begin(nil)
 	v.CopyFrom(&old)
 	m.ready(&v)
@@ -254,10 +254,14 @@ var errElement = errors.New("an element is there twice, or its score is not a nu
 // parse converts the payload of a container to a value, which is valid until the next begin.
 func (m *containers) parse(c *Call, payload []byte) (value, error) {
 	options := rdb.Options{Seed: m.st.layout.HashKey[0], Rest: m.restRead}
+	if !c.Below(mapsLevel) {
+		options.Maps = MapLoader
+	}
 	r, err := rdb.NewPayloadReader(payload, c.longestUnpacked(), options)
 	if err != nil {
 		return value{}, err
 	}
+	defer r.Close()
 	item, err := r.Next()
 	if err != nil {
 		return value{}, err
@@ -285,12 +289,20 @@ func (m *containers) parse(c *Call, payload []byte) (value, error) {
 		n++
 		grown = grown || err == nil && row.grown != nil && row.grown(&m.st.encodings, item.Type, n, &e)
 		v.Rest(1)
+		if kind == kindMap {
+			v.Rest(len(e.Value) / exportedBytes)
+		}
 	}
 	if err == io.EOF {
 		_, err = r.Next() // the end
 	}
 	if err == nil && (v.Len() == 0 || v.Twice()) {
 		err = errElement // Redis refuses an empty container, too
+	}
+	if err == nil && kind == kindMap {
+		if err = checkMap(v.AsMap(), v.Rest); err != nil {
+			err = &rdb.Error{Err: fmt.Errorf("%w: %w", rdb.ErrModule, err)}
+		}
 	}
 	if err != nil {
 		v.Clear()

@@ -49,6 +49,7 @@ func init() {
 	for _, t := range dataTypes {
 		typesByName[t.name()] = t
 		if t.bytes == nil {
+			registerMap(t.maps)
 			continue
 		}
 		for len(moduleTypes) <= t.number {

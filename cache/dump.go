@@ -30,6 +30,10 @@ func runDump(s *Space, c *Call) {
 		c.Reply.Null()
 		return
 	}
+	if it.kind() == kindMap {
+		s.dumpMap(c, &c.Keys[0], it)
+		return
+	}
 	valkey := it.d.st.valkeyDumps && c.Marks&Scripted == 0 // the settings of replicas may differ
 	if c.Job != nil && it.hasElements() || c.Marks&Scripted == 0 && it.isCompressedList() {
 		s.dumpSlowly(c, it, valkey)
@@ -83,6 +87,9 @@ func (it item) payload(enc *rdb.Encoder) []byte { return it.payloadAt(enc, 0) }
 
 // payloadAt returns the value as DUMP does at the time now.
 func (it item) payloadAt(enc *rdb.Encoder, now Millis) []byte {
+	if it.kind() == kindMap {
+		return it.mapPayload(enc)
+	}
 	if it.hasElements() {
 		v := it.container()
 		return containerPayload(it.kind(), &v, now, enc, func(p []byte) []byte { return p })
@@ -166,7 +173,8 @@ func runRestore(s *Space, c *Call) {
 		appendPayloadError(c, err)
 		return
 	}
-	if !holdsElements(c.Args[3]) && !holdsModule(c.Args[3]) {
+	isMap := c.restoresMap(c.Args[3])
+	if !holdsElements(c.Args[3]) && !holdsModule(c.Args[3]) && !isMap {
 		s.ready(c)
 	}
 	v, err := s.parsePayloadOf(c, k, c.Args[3])
@@ -183,7 +191,7 @@ func runRestore(s *Space, c *Call) {
 		appendPayloadError(c, err)
 		return
 	}
-	if holdsModule(c.Args[3]) {
+	if holdsModule(c.Args[3]) && !isMap {
 		s.ready(c)
 	}
 	if c.Below(4) && Kind(v.flags&metaKind) == KindStream {
@@ -225,6 +233,8 @@ const dialectsLevel = 7
 func restoreLevel(args [][]byte) (level int, option string) {
 	if p := args[3]; len(p) > 0 && rdb.PayloadType(p) != rdb.Type(p[0]) {
 		return dialectsLevel, "a value of Dragonfly or Redis 8.10"
+	} else if holdsExact(p) {
+		return mapsLevel, "a value in Duva's exact encoding"
 	} else if holdsElements(p) && rdb.Type(p[0]).Recent() {
 		return 4, "a value of Redis 7.4 or later"
 	} else if holdsCBOR(p) {
@@ -251,7 +261,7 @@ func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 	if err := c.payloadTooNew(payload); err != nil {
 		return value{}, err
 	}
-	if holdsElements(payload) {
+	if holdsElements(payload) || c.restoresMap(payload) {
 		return st.containers.parse(c, payload)
 	}
 	if c.Below(5) && holdsCBOR(payload) {
@@ -273,10 +283,17 @@ func (c *Call) longestUnpacked() int {
 	return int(min(c.Bound.Bytes()+c.brings()+spareOf(c.Spare), maxStringBytes))
 }
 
-// holdsElements reports whether a payload has the type of a container.
+// holdsElements reports whether a payload has the type of a container other than a map.
 func holdsElements(payload []byte) bool {
-	return len(payload) > 0 && rdb.PayloadType(payload).Shape() != rdb.NoContainer
+	if len(payload) == 0 {
+		return false
+	}
+	shape := rdb.PayloadType(payload).Shape()
+	return shape != rdb.NoContainer && shape != rdb.Map && shape != rdb.Pieces
 }
+
+// restoresMap reports whether a payload holds a value of kindMap, and the call's level allows that.
+func (c *Call) restoresMap(payload []byte) bool { return !c.Below(mapsLevel) && holdsMap(payload) }
 
 func holdsModule(payload []byte) bool {
 	return len(payload) > 0 && rdb.PayloadType(payload) == rdb.TypeModule
@@ -352,7 +369,9 @@ func (it item) count(sign int) {
 
 // adopt must be called after an item has received a container.
 func (it item) adopt() {
-	if it.kind() >= KindStream {
+	if it.kind() == kindMap {
+		it.derive()
+	} else if it.kind() >= KindStream {
 		it.count(1)
 		it.coverFields()
 	}
@@ -363,6 +382,7 @@ func (it item) adopt() {
 func (it item) disown() {
 	if it.kind() >= KindStream {
 		it.count(-1)
+		it.s.meta &^= metaInt // see kindMap
 	}
 	it.s.meta &^= metaKind
 }

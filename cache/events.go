@@ -67,6 +67,7 @@ const (
 	EventOverwritten EventClass = (EveryEvent + 1) << iota // another value has replaced that of a key
 	EventTypeChanged                                       // and it has another type
 	EventFields                                            // no class of its own: events of hashes name their fields
+	EventArray                                             // commands for arrays
 )
 
 // eventOf returns the name of the event that a call causes.

@@ -39,7 +39,7 @@ const (
 func spareOf(m Mebibytes) int64 { return max(m.Bytes(), spareBytes) }
 
 // elementBytes is the memory overhead per element for each client-visible kind. See package types.
-var elementBytes = [...]int{KindList: 2, KindHash: 9, KindSet: 7, KindSortedSet: 21, KindStream: 8}
+var elementBytes = [...]int{KindList: 2, KindHash: 9, KindSet: 7, KindSortedSet: 21, KindStream: 8, kindMap: 2}
 
 // deadlineBytes is the extra memory per field in a hash with field TTLs.
 const deadlineBytes = 21

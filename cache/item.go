@@ -87,7 +87,7 @@ func (it item) length() int {
 	if st := it.d.st; st.compressed(it.s) {
 		return int(st.header(it.s) & rawLengthMask)
 	}
-	if it.s.meta&metaInt == 0 {
+	if !it.isInteger() {
 		return len(it.d.st.value(it.s))
 	}
 	var tmp [32]byte
@@ -117,11 +117,14 @@ func (it item) shared() []byte {
 
 // integer returns the value if it is stored as a number.
 func (it item) integer() (n int64, ok bool) {
-	if it.s.meta&metaInt == 0 {
+	if !it.isInteger() {
 		return 0, false
 	}
 	return it.number(), true
 }
+
+// isInteger reports whether the value, which may have any kind, is stored as a number.
+func (it item) isInteger() bool { return it.s.meta&(metaKind|metaInt) == metaInt }
 
 func (it item) number() int64 {
 	return int64(binary.LittleEndian.Uint64(it.d.st.value(it.s)))
@@ -160,8 +163,10 @@ func (it item) appendTo(r *resp.Reply) {
 // encoding returns the reply of OBJECT ENCODING.
 func (it item) encoding() string {
 	switch row := it.row(); {
-	case it.s.meta&metaInt != 0:
+	case it.isInteger():
 		return "int"
+	case it.kind() == kindMap:
+		return it.mapEncoding()
 	case it.s.meta&metaRaw != 0 || it.kind() == KindString && it.length() > embeddedMax:
 		return cmp.Or(row.large, row.small)
 	default:

@@ -21,6 +21,10 @@ const (
 
 	kindExpiringHash // a hash whose fields may have deadlines; outside this package it is a KindHash
 	kindModule       // see moduleTypes; with it, all numbers that fit into metaKind are taken
+
+	// kindMap is for the values of mapTypes. Only strings use metaInt, so here it is a fourth bit of the number. Code that
+	// looks only at metaKind sees a stream, which is also a map, and is evicted and freed in the same way.
+	kindMap = KindStream | metaInt
 )
 
 // kinds has one row for each type of value. All code that works on values of any type (TYPE, COPY, DUMP, cuts, ...)
@@ -43,6 +47,9 @@ var kinds = [...]kindRow{
 		open: func(v *types.Container) { v.AsExpiringHash() }, form: expiringHashForm, size: sizeOfExpiringHash, each: eachOfExpiringHash,
 		add: addToExpiringHash, grown: loadedExpiringHashGrown, digest: (*digest).field},
 	kindModule: {events: EventModule, small: "raw", object: 5},
+	kindMap: {small: "raw", object: 5, shape: rdb.Map, heavy: 64,
+		open: func(v *types.Container) { v.AsMap() }, form: func(*types.Container) rdb.Type { return rdb.TypeMap },
+		each: eachOfMap, add: addToMap, texts: textsOfMap},
 }
 
 type kindRow struct {
@@ -82,7 +89,8 @@ type kindRow struct {
 	extent func(v *types.Container) (elements, bytes int)
 }
 
-func (it item) kind() Kind { return Kind(it.s.meta & metaKind) }
+// kind includes metaInt only if the next lower bit is set, which is true for kindMap but not for a string.
+func (it item) kind() Kind { return Kind(it.s.meta & (metaKind | it.s.meta<<1&metaInt)) }
 
 // named returns the kind that clients know by the same name.
 func (k Kind) named() Kind {
@@ -98,20 +106,34 @@ func (k Kind) hasElements() bool { return k != KindString && k != kindModule }
 func (it item) hasElements() bool { return it.kind().hasElements() }
 
 // typeNumber is the number of a type as clients know it: a Kind, or for the types of modules one of the numbers from kindModule on.
+// Those of mapTypes come last.
 type typeNumber int
 
 func (it item) typeNumber() typeNumber {
 	if it.kind() == kindModule {
 		return typeNumber(kindModule) + typeNumber(it.moduleNumber())
 	}
-	return typeNumber(it.kind().named())
+	if it.kind() != kindMap {
+		return typeNumber(it.kind().named())
+	}
+	if t := it.mapType(); t != nil {
+		return firstMapType() + typeNumber(t.Number)
+	}
+	return firstMapType() // it is being loaded
 }
 
+func firstMapType() typeNumber { return typeNumber(int(kindModule) + len(moduleTypes)) }
+
 // typeCount returns the first number that no type has.
-func typeCount() typeNumber { return typeNumber(int(kindModule) + len(moduleTypes)) }
+func typeCount() typeNumber { return firstMapType() + typeNumber(max(len(mapTypes), 1)) }
 
 // name returns the name for TYPE and SCAN TYPE.
 func (t typeNumber) name() string {
+	if n := int(t - firstMapType()); n >= 0 && n < len(mapTypes) && mapTypes[n] != nil {
+		return mapTypes[n].Name
+	} else if n >= 0 {
+		return ""
+	}
 	if t >= typeNumber(kindModule) {
 		return moduleTypes[t-typeNumber(kindModule)].Name
 	}

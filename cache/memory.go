@@ -52,7 +52,7 @@ func (it item) memory() int {
 	if it.hasElements() && !it.d.st.compressed(it.s) {
 		v := it.container()
 		_, stored := v.Sizes()
-		n += stored
+		n += stored + v.DerivedBytes()
 	}
 	return n
 }

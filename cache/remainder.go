@@ -28,6 +28,7 @@ type Remainder struct {
 	rank, left int // elements to encode
 	step       int // -1: from the last to the first
 	abandoned  atomic.Bool
+	stop       func() // ends a read that has paused in the view; may be nil
 }
 
 // encoder appends up to n elements of a container from a rank on, or backwards from it, until the reply has a length of
@@ -88,6 +89,9 @@ func (r *Remainder) Done() bool { return r.left == 0 }
 func (r *Remainder) release() {
 	m := r.from
 	m.remainders = slices.DeleteFunc(m.remainders, func(other *Remainder) bool { return other == r })
+	if r.stop != nil {
+		r.stop()
+	}
 	m.leave(&r.view)
 }
 

@@ -127,8 +127,8 @@ func (it item) estimate(samples int) (x extent, read int) {
 // usualEncoding returns the encoding that a new key with the same value would have under the default settings.
 func (it item) usualEncoding() string {
 	row := it.row()
-	if it.kind() == kindModule {
-		return row.small
+	if it.kind() == kindModule || it.kind() == kindMap {
+		return it.encoding()
 	}
 	if it.kind() == KindString {
 		if it.length() > embeddedMax {

@@ -22,8 +22,28 @@
 //	{Name: "note.append", Syntax: "key text", Level: 4, Flags: Write | DenyOOM | Module, KeyAccess: "RW insert",
 //		Run: moduleRun(note.Append), ...}
 //
-// A type with elements, such as a stream, instead has its own kind and table of functions in package cache. Its
-// commands access their keys through [Containers].
+// A type whose values grow without limit is a [MapType] instead, and its commands take a [MapCall]. A value is a
+// B+ tree of entries, so a change costs the same however large the value is. All such types share one kind in package
+// cache. Streams have their own kind, and their commands access their keys through [Containers].
+//
+// # Exact encoding
+//
+// Replicas must hold equal bytes, but Redis's formats lose details such as the boundaries of a series' blocks. So
+// snapshots, shard moves and compressed dumps store some values in a private encoding, which needs feature level 13.
+// RESTORE accepts it too. Ordinary dumps, backups, DUMP and Redis replicas always get Redis's form.
+//
+// A MapType's value is stored as its entries, with the RDB type 60 (rdb.TypeMap):
+//
+//	| 60 | key | format: 1 | entry | entry | ... | head |
+//
+//	entry  | key, below 2^64 - 1 | name                              | value |    in ascending order
+//	head   | 2^64 - 1            | MapType.Number (1) | .Layout (1)  | value |
+//
+// Keys are RDB lengths, and names and values are RDB strings. Each type documents its entries. A release that changes
+// their layout must raise Layout and convert the older layout when it loads it.
+//
+// A Type with a Check function is stored as a module value with the version ExactVersion. Its only field is a string
+// with the value's bytes.
 //
 // # Replicas
 //

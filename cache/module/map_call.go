@@ -25,7 +25,7 @@ type Maps interface {
 	Takes(working, kept int) bool
 	Scratch() *[]byte
 
-	// Scripted reports whether a script will see the reply. It must then be the same on all replicas.
+	// Scripted reports whether a script that all replicas run will see the reply. It must then be the same on all of them.
 	Scripted() bool
 }
 

@@ -1,9 +1,8 @@
 package module
 
 import (
-	"math"
-
 	"duva/cache/types"
+	"duva/persist/rdb"
 )
 
 // MapType is a value type whose values grow without limit, such as a time series. A value is a [types.Map] that ends
@@ -21,6 +20,10 @@ type MapType struct {
 	// Save writes a value in Redis's form. m does not change while Save is paused. Save must call w.Pause regularly,
 	// because only a pause lets other calls run and passes the fields on.
 	Save func(w *MapWriter, m *types.Map)
+
+	// SlowSave reports whether Save would take seconds. A save that nobody has asked for, such as the one at shutdown,
+	// then uses the exact encoding. It may be nil.
+	SlowSave func(m *types.Map) bool
 
 	// Load converts a value from Redis's form. It may run outside any shard. The fields come from a client or a file, so
 	// Load must validate the version and everything that the commands rely on, and must not allocate more memory than
@@ -67,7 +70,8 @@ type Builder interface {
 
 // Derived is state that a type computes from one value, such as an index. It is neither replicated nor saved, so it
 // must not affect a write or any reply to a logged script. The keyspace drops it when the value is deleted or replaced,
-// and may drop it at other times between calls. Commands that change the value must keep it up to date.
+// and may replace it with a new one at any Close. A value of up to about 1 KiB keeps none between calls. Commands
+// that change the value must keep it up to date.
 type Derived interface {
 	// Bytes returns the memory to count. It is called after each use, so it must take constant time.
 	Bytes() int
@@ -78,7 +82,7 @@ type Derived interface {
 }
 
 // HeadKey is the key of a value's head.
-const HeadKey = math.MaxUint64
+const HeadKey = rdb.LastKey
 
 // Tag returns the name of the head in the type's values.
 func (t *MapType) Tag() [2]byte { return [2]byte{byte(t.Number), t.Layout} }

@@ -13,7 +13,7 @@ import (
 // Redis module's value.
 type Type struct {
 	Name    string // shown by TYPE and stored in dumps; nine characters from A-Z, a-z, 0-9, - and _
-	Version int    // encoding version of the fields that Save writes; at most 1023
+	Version int    // encoding version of the fields that Save writes; below ExactVersion
 
 	// Parsed means that commands read the whole value. A large value is then a reason for a command whose definition
 	// sets Long to run in time slices.
@@ -29,6 +29,28 @@ type Type struct {
 	// validate the version and everything that the commands rely on, and must not allocate more memory than the fields
 	// justify. Loading a saved value must return the same bytes.
 	Load func(dst []byte, r *Reader) ([]byte, error)
+
+	// Check validates a value's bytes, which may be damaged or forged. A type sets it if loading a saved value does not
+	// return the same bytes after all, and thereby gets an exact encoding: see the package comment.
+	Check func(value []byte) error
+}
+
+// ExactVersion is the encoding version of a Type's exact encoding.
+const ExactVersion = 1023
+
+// DumpExact is like Dump, but uses the exact encoding if the type has one.
+func (t *Type) DumpExact(value []byte) *rdb.Module {
+	if t.Check == nil {
+		return t.Dump(value)
+	}
+	w := Writer{rdb.Module{Name: t.Name, Version: ExactVersion}}
+	w.Bytes(value)
+	return &w.m
+}
+
+func (t *Type) loadExact(dst []byte, r *Reader) ([]byte, error) {
+	value := r.Bytes()
+	return append(dst, value...), t.Check(value)
 }
 
 // Dump returns a value's RDB representation, which aliases value.
@@ -41,7 +63,11 @@ func (t *Type) Dump(value []byte) *rdb.Module {
 // Restore decodes the RDB representation m and appends the value to dst. pause is used as Reader.Pause.
 func (t *Type) Restore(dst []byte, m *rdb.Module, pause func(work int)) ([]byte, error) {
 	r := Reader{Version: m.Version, Pause: pause, source: FieldsOf(m)}
-	value, err := t.Load(dst, &r)
+	load := t.Load
+	if m.Version == ExactVersion && t.Check != nil {
+		load = t.loadExact
+	}
+	value, err := load(dst, &r)
 	if err = r.end(err); err == nil && len(value)-len(dst) > MaxBytes {
 		err = errors.New("it is longer than 512 MiB")
 	}
@@ -58,6 +84,24 @@ func (t *MapType) Restore(b Builder, version int, fields Fields, pause Pause) er
 		return loadError(t.Name, version, err)
 	}
 	return nil
+}
+
+// Convert is like Restore, in the form of an rdb.MapLoader.
+func (t *MapType) Convert(version int, next func() (rdb.ModuleField, bool), add func(uint64, []byte, []byte)) error {
+	return t.Restore(&adder{t, add}, version, next, func(int) {})
+}
+
+// adder implements Builder.
+type adder struct {
+	t   *MapType
+	add func(k uint64, name, value []byte)
+}
+
+func (a *adder) Add(k uint64, name, value []byte) { a.add(k, name, value) }
+
+func (a *adder) SetHead(head []byte) {
+	tag := a.t.Tag()
+	a.add(HeadKey, tag[:], head)
 }
 
 func loadError(name string, version int, err error) error {

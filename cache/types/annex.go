@@ -92,7 +92,11 @@ func (t *Container) Settle() []byte {
 		t.moveBlocks(s, 0)
 		t.weight = uint32(t.Bytes())
 	}
-	return t.Value()
+	value := t.Value()
+	if d := t.derivation(); d != nil {
+		d.follow(value)
+	}
+	return value
 }
 
 // MoveTo moves a large container to another store, which must use the same hash functions and annex settings. It

@@ -17,6 +17,12 @@ func (s *Store) Open(value []byte) (t Container) {
 // OpenIn is Open without a copy of the result.
 func (s *Store) OpenIn(t *Container, value []byte) { t.open(s, value, form{}) }
 
+// OpenMap is OpenIn followed by AsMap.
+func (s *Store) OpenMap(t *Container, value []byte) {
+	t.open(s, value, form{})
+	t.form, t.width = mapForm, int(mapForm.large)
+}
+
 // Large reports whether elements are in blocks of the store, not in the value.
 func (t *Container) Large() bool { return t.root != 0 }
 

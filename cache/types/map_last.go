@@ -21,6 +21,12 @@ func lastPair(leaf []byte) (name, value []byte) {
 // Last returns the name and value of the last entry.
 func (m *Map) Last() (name, value []byte) { return lastPair(m.at(m.lastLeaf())) }
 
+// LastKey returns the key of the last entry.
+func (m *Map) LastKey() uint64 {
+	leaf := m.at(m.lastLeaf())
+	return key(leaf, m.width, count(leaf)-1)
+}
+
 // EditLast returns the value of the last entry, for a caller that changes its bytes.
 func (m *Map) EditLast() []byte {
 	_, value := lastPair(m.edit(m.lastLeaf()))

@@ -48,6 +48,8 @@ type Store struct {
 
 	ended []ended
 	held  int // see Held
+
+	derived derivations
 }
 
 // leafBytes leaves room for 8 bytes with which Memory may describe the block, so that both take 1 KiB together.
@@ -150,6 +152,8 @@ func (s *Store) release(h *history, annex, block uint32) {
 type history struct {
 	views   []*view
 	holders int // number of views with holds
+
+	derivation *derivation // may be nil
 }
 
 func (h *history) newest() *view {

@@ -220,6 +220,9 @@ func (t *Container) doomAll() {
 
 func (t *Container) dropHistory() {
 	if t.history != 0 {
+		if d := t.derivation(); d != nil {
+			t.s.derived.drop(d)
+		}
 		t.s.histories[t.history] = nil
 		t.s.free = append(t.s.free, t.history)
 		t.history = 0
@@ -240,6 +243,14 @@ func (t *Container) Pin() Container {
 		p.run = bytes.Clone(t.run)
 		return p
 	}
+	h := t.needHistory()
+	p.run, p.summed, p.view = nil, false, t.newView(h)
+	h.views = append(h.views, p.view)
+	return p
+}
+
+// needHistory returns the history of a large container, and creates it if necessary.
+func (t *Container) needHistory() *history {
 	if t.history == 0 {
 		if n := len(t.s.free); n > 0 {
 			t.history, t.s.free = t.s.free[n-1], t.s.free[:n-1]
@@ -249,10 +260,7 @@ func (t *Container) Pin() Container {
 		}
 		t.s.histories[t.history] = &history{}
 	}
-	h := t.s.histories[t.history]
-	p.run, p.summed, p.view = nil, false, t.newView(h)
-	h.views = append(h.views, p.view)
-	return p
+	return t.s.histories[t.history]
 }
 
 // Release ends a view. It does nothing if the container is not a view.

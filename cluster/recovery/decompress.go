@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"duva/cache"
+	"duva/cache/module"
 	"duva/persist/rdb"
 )
 
@@ -24,7 +25,7 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 		decoder  notingDecoder
 		item     []byte
 	)
-	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decoder: &decoder}
+	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Maps: cache.MapLoader, Decoder: &decoder}
 	in := rdb.NewReader(io.TeeReader(file, &original), options)
 	consume := func() []byte { // returns the bytes parsed since the last call
 		length := in.Offset() - consumed
@@ -41,7 +42,7 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 		case err != nil:
 		case e.Kind == rdb.KindBlock: // its keys follow
 			consume()
-		case decoder.used || selected(&e):
+		case decoder.used || isExact(&e) || selected(&e):
 			item, err = appendItem(item[:0], &enc, in, &e)
 			consume()
 			_, _ = out.Write(item)
@@ -58,6 +59,11 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 			return err
 		}
 	}
+}
+
+// isExact reports whether an item has one of the exact encodings, which only Duva can read.
+func isExact(e *rdb.Event) bool {
+	return e.Type == rdb.TypeMap && !e.Converted || e.Module != nil && e.Module.Version == module.ExactVersion
 }
 
 // notingDecoder notes when it has produced an item.
@@ -83,8 +89,14 @@ func (d *notingDecoder) NextInBlock(e *rdb.Event) ([]byte, error) {
 func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]byte, error) {
 	enc.Use = e.Use.Portable()
 	switch {
+	case e.Type == rdb.TypeMap:
+		return cache.AppendRedisItem(dst, enc, in, e)
 	case e.Module != nil:
-		return enc.AppendModule(dst, e.Key, e.Module, e.Deadline), nil
+		m, err := cache.RedisForm(e.Module)
+		if err != nil {
+			return nil, err
+		}
+		return enc.AppendModule(dst, e.Key, m, e.Deadline), nil
 	case e.Type.Shape() == rdb.NoContainer:
 		return enc.AppendString(dst, e.Key, e.Value, e.Deadline), nil
 	}

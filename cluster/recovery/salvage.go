@@ -216,7 +216,8 @@ type partReader struct {
 }
 
 func (d dump) parts(content io.Reader) *partReader {
-	o := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule, Stored: true, SkipDamaged: true}
+	o := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule, Maps: cache.MapLoader,
+		Stored: true, SkipDamaged: true}
 	return &partReader{Reader: rdb.NewReader(content, o)}
 }
 

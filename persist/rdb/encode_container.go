@@ -54,6 +54,10 @@ func (e *Encoder) begin(dst []byte, u unfinished) []byte {
 		dst = e.beginExpiring(dst, u.count)
 	case TypeStream, TypeStreamExtended:
 		u.stream.typ = e.written(u.typ)
+	case TypeMap:
+		dst = append(dst, mapFormat)
+	case TypeModulePieces, TypeArrayPieces:
+		u.count, u.left = math.MaxInt, math.MaxInt // until the empty piece
 	default:
 		panic(fmt.Sprintf("rdb: an Encoder does not write %v", u.typ))
 	}
@@ -96,6 +100,12 @@ func (e *Encoder) AppendElement(dst []byte, el *Element) []byte {
 		dst = e.appendExpiring(dst, el)
 	case TypeStream, TypeStreamExtended:
 		dst = u.stream.append(e, dst, el)
+	case TypeMap:
+		dst = e.appendEntry(dst, el)
+	case TypeModulePieces, TypeArrayPieces:
+		if dst = append(dst, el.Text...); len(el.Text) == 0 {
+			u.left = 1
+		}
 	default:
 		dst = e.appendString(dst, el.Text)
 		if u.typ == TypeHash {

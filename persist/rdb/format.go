@@ -93,6 +93,8 @@ const (
 	Hash
 	SortedSet
 	Stream
+	Map    // see TypeMap
+	Pieces // see TypeModulePieces
 )
 
 // layout says how the elements of a container lie in a file.
@@ -127,6 +129,10 @@ var layouts = [...]layout{
 	25: {shape: Hash, form: listpack},
 	26: {shape: Stream, least: 2 * streamIDBytes},
 	27: {shape: Stream, least: 2 * streamIDBytes},
+
+	TypeModulePieces: {shape: Pieces},
+	TypeArrayPieces:  {shape: Pieces},
+	TypeMap:          {shape: Map},
 }
 
 func (t Type) layout() layout {

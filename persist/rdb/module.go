@@ -68,27 +68,51 @@ func (e *Encoder) AppendModulePayload(dst []byte, m *Module) []byte {
 }
 
 func (e *Encoder) appendModule(dst []byte, m *Module) []byte {
+	dst = AppendModuleID(dst, m.Name, m.Version)
+	for _, f := range m.Fields {
+		dst = e.AppendModuleField(dst, f)
+	}
+	return AppendModuleEnd(dst)
+}
+
+// AppendModuleID begins a module value. Its fields follow, and then AppendModuleEnd.
+func AppendModuleID(dst []byte, name string, version int) []byte {
 	id := uint64(0)
-	for _, letter := range m.Name {
+	for _, letter := range name {
 		id = id<<6 | uint64(strings.IndexRune(moduleLetters, letter))
 	}
-	if id = id<<moduleVersionBits | uint64(m.Version); moduleName(id) != m.Name {
-		panic(fmt.Sprintf("rdb: %q with the version %d is not the type of a module, whose name has nine of the characters A-Z, a-z, 0-9, - and _", m.Name, m.Version))
+	if id = id<<moduleVersionBits | uint64(version); moduleName(id) != name {
+		panic(fmt.Sprintf("rdb: %q with the version %d is not the type of a module, whose name has nine of the characters A-Z, a-z, 0-9, - and _", name, version))
 	}
-	dst = appendLength(dst, id)
-	for _, f := range m.Fields {
-		switch dst = append(dst, byte(f.Form)); f.Form {
-		case moduleFloat:
-			dst = binary.LittleEndian.AppendUint32(dst, uint32(f.Number))
-		case ModuleDouble:
-			dst = binary.LittleEndian.AppendUint64(dst, f.Number)
-		case ModuleString:
-			dst = e.appendString(dst, f.Bytes)
-		default:
-			dst = appendLength(dst, f.Number)
-		}
+	return appendLength(dst, id)
+}
+
+// AppendModuleField appends the next field of a module value.
+func (e *Encoder) AppendModuleField(dst []byte, f ModuleField) []byte {
+	switch dst = append(dst, byte(f.Form)); f.Form {
+	case moduleFloat:
+		return binary.LittleEndian.AppendUint32(dst, uint32(f.Number))
+	case ModuleDouble:
+		return binary.LittleEndian.AppendUint64(dst, f.Number)
+	case ModuleString:
+		return e.appendString(dst, f.Bytes)
 	}
-	return append(dst, byte(moduleEnd))
+	return appendLength(dst, f.Number)
+}
+
+// AppendModuleEnd ends a module value.
+func AppendModuleEnd(dst []byte) []byte { return append(dst, byte(moduleEnd)) }
+
+func moduleVersion(id uint64) int { return int(id & (1<<moduleVersionBits - 1)) }
+
+// PayloadModule returns the type of the module value in a DUMP payload, and reports whether there is one.
+func PayloadModule(p []byte) (name string, version int, ok bool) {
+	if len(p) == 0 || Type(p[0]) != TypeModule {
+		return "", 0, false
+	}
+	s := source{buf: p, from: 1, to: len(p)}
+	id, err := s.length()
+	return moduleName(id), moduleVersion(id), err == nil
 }
 
 // moduleItem reads a module value if Options.Modules accepts its type, and otherwise treats it as unsupported.
@@ -97,7 +121,12 @@ func (r *Reader) moduleItem(e *Event) error {
 	if err != nil {
 		return err
 	}
-	if name := moduleName(id); !r.modules(name) {
+	name := moduleName(id)
+	if load := r.mapLoader(name); load != nil {
+		r.convert(e, load, moduleVersion(id), r.moduleFields(name))
+		return nil
+	}
+	if r.modules == nil || !r.modules(name) {
 		return r.lose(e, r.unsupportedModule(name))
 	}
 	e.Module, err = r.module(id)
@@ -114,7 +143,7 @@ func owned(b []byte) []byte {
 
 // module reads the rest of a module value whose ID has already been read.
 func (r *Reader) module(id uint64) (*Module, error) {
-	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
+	m := &Module{Name: moduleName(id), Version: moduleVersion(id)}
 	for len(m.Fields) < maxModuleFields {
 		form, err := r.moduleForm()
 		if err != nil || form == uint64(moduleEnd) {
@@ -137,7 +166,7 @@ const SearchModule = "ft_index0"
 // reports that another module has stored only zeros, as RediSearch 2 does for its list of spelling dictionaries.
 func (r *Reader) moduleAux(e *Event) (void bool, _ error) {
 	id, err := r.src.length()
-	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
+	m := &Module{Name: moduleName(id), Version: moduleVersion(id)}
 	e.Key, void = []byte(m.Name), m.Name != SearchModule
 	if !void {
 		e.Module = m

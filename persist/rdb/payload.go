@@ -121,13 +121,14 @@ func payloadSource(p []byte, most int, rest func()) (source, error) {
 
 // NewPayloadReader returns a Reader of a DUMP payload of any type. Its events are a KindItem without a key, and KindEnd.
 // It refuses compressed strings of more than most bytes before it allocates memory for them. It uses only the options
-// Seed, Rest and Modules. ErrPayload has the same causes as that of ParsePayload.
+// Seed, Rest, Modules and Maps. ErrPayload has the same causes as that of ParsePayload.
 func NewPayloadReader(p []byte, most int, o Options) (*Reader, error) {
 	s, err := payloadSource(p, most, o.Rest)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{src: s, version: PayloadVersion(p), payload: true, containers: true, modules: o.Modules, elements: container{seen: seen{seed: o.Seed}}}, nil
+	return &Reader{src: s, version: PayloadVersion(p), payload: true, containers: true, modules: o.Modules,
+		maps: o.Maps, elements: container{seen: seen{seed: o.Seed}}}, nil
 }
 
 // payloadPart returns the item of a payload, and then its end.

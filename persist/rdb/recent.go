@@ -37,6 +37,12 @@ func (e *Encoder) written(t Type) Type {
 	if t == TypeStream && e.ActiveTimes {
 		return typeStream3
 	}
+	switch t {
+	case TypeModulePieces:
+		return TypeModule
+	case TypeArrayPieces:
+		return TypeArray
+	}
 	return t
 }
 

@@ -69,8 +69,7 @@ func (r *Reader) decodeItem(e *Event, payload []byte) error {
 				return element, err
 			}
 			if !continues {
-				r.elements.left = 0
-				return r.elements.supplied()
+				return r.elements.endSupply()
 			}
 			if part, continues, err = r.nextPart(); err != nil {
 				return Element{}, err
