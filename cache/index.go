@@ -111,12 +111,12 @@ func newIndexes(st *store) *indexes {
 	return ix
 }
 
-// indexBytes returns the memory of the indexes.
+// indexBytes returns the memory of the indexes, including the derived state of values.
 func (st *store) indexBytes() int {
 	if st.indexes == nil {
-		return 0
+		return st.containers.DerivedBytes()
 	}
-	return st.indexes.bytes
+	return st.indexes.bytes + st.containers.DerivedBytes()
 }
 
 // find returns the index with an equal definition, or nil.

@@ -34,6 +34,9 @@ func (completed) toNode() {}
 // shard actors.
 func (n *Node) setEvents(cfg *config.Config) {
 	classes := cache.EventClass(cfg.Events) & cache.EveryEvent
+	if cfg.MoreEvents&config.EventArray != 0 {
+		classes |= cache.EventArray
+	}
 	if cfg.MoreEvents&config.EventOverwritten != 0 {
 		classes |= cache.EventOverwritten
 	}

@@ -129,7 +129,7 @@ func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached 
 	if err != nil {
 		return err
 	}
-	cut := n.withUses(n.all.Cut())
+	cut := s.prepareCut(n, n.all.Cut())
 	s.version, err = fitDump(&replica, cut.Version())
 	if err != nil {
 		for _, owner := range n.owners {
