@@ -11,7 +11,7 @@ import (
 )
 
 // condition parses what follows an @: a field name, and a condition that is valid for the field's type.
-func (p *parser) condition(scope *[]int) *node {
+func (p *parser) condition() *node {
 	fields := []int{p.field()}
 	for p.takeAdjacent('|') {
 		fields = append(fields, p.field())
@@ -36,11 +36,8 @@ func (p *parser) condition(scope *[]int) *node {
 		return p.vectorRange(fields[0])
 	case f.typ == textField && !p.sees("{") && !p.sees("["):
 		ignored := p.ignored
-		n := p.operand(&fields)
+		n := p.operandOf(bindsField, fields)
 		n.stop = n.stop && p.ignored > ignored
-		if p.q.dialect == 1 {
-			*scope = fields
-		}
 		return n
 	}
 	return p.fail(fmt.Sprintf("%s is a %v field, so its condition looks like %s",

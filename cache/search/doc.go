@@ -12,7 +12,7 @@
 //	index.Update(reader, key)                   // after each change of a key that def covers
 //
 //	q, err := search.NewQuery(def, command)
-//	for more := true; more; more = q.Next() {
+//	for more := q.HasRounds(); more; more = q.Next() {
 //		s, err := search.NewSearch(def, command, q.Round(), nil) // on each node
 //		for s.Resume(); !s.Step(index, reader, now); s.Resume() {
 //			// other commands run, and update the index
@@ -40,7 +40,8 @@
 //	            field ":[VECTOR_RANGE" radius "$"vector "]"
 //	attributes  "=>{" { "$"name ":" value [ ";" ] } "}"
 //
-// limits.go defines the limits on definitions, queries and results.
+// Dialect 1 groups operands differently; see precedence.go. limits.go defines the limits on definitions, queries and
+// results.
 //
 // # How a search works
 //

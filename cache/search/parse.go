@@ -115,52 +115,30 @@ func (p *parser) query() *node {
 	return n
 }
 
-// ambiguous is the error for a query that means something different in dialect 1 than in later dialects.
-const ambiguous = "dialect 1 has an unusual precedence of spaces, | and -, which is not supported; add parentheses or DIALECT 2"
+const wantOperand = "expected a word, a field or *"
 
 // union parses operands separated by |. scope lists the fields in which to search for words.
 func (p *parser) union(scope []int) *node {
-	var operands []*node
-	mixed := false
-	for more := true; more; more = p.take("|") {
-		n, several := p.intersection(&scope)
-		operands, mixed = append(operands, n), mixed || several
+	if p.q.dialect == 1 {
+		return p.operandOf(bindsNothing, scope)
 	}
-	if p.q.dialect == 1 && mixed && len(operands) > 1 {
-		return p.fail(ambiguous)
+	var operands []*node
+	for more := true; more; more = p.take("|") {
+		operands = append(operands, p.intersection(scope))
 	}
 	return p.combine(opOr, operands)
 }
 
-// intersection parses a sequence of adjacent operands, and reports whether there was more than one.
-func (p *parser) intersection(scope *[]int) (n *node, several bool) {
+// intersection parses a sequence of adjacent operands.
+func (p *parser) intersection(scope []int) *node {
 	var operands []*node
-	var prefix byte // the previous operand's prefix operator
-	for outer := *scope; p.seesOperand(); {
-		next := p.prefix()
-		// In dialect 1, a prefix operator extends over the following operands until the same operator or ~ appears. We
-		// don't support that, so one of the two must come next.
-		if prefix != 0 && p.q.dialect == 1 {
-			if next != prefix && next != '~' {
-				return p.fail(ambiguous), false
-			}
-			*scope = outer
-		}
-		prefix, outer = next, *scope
+	for p.seesOperand() {
 		operands = append(operands, p.operand(scope))
 	}
 	if len(operands) == 0 {
-		return p.fail("expected a word, a field or *"), false
+		return p.fail(wantOperand)
 	}
-	return p.combine(opAnd, operands), len(operands) > 1
-}
-
-// prefix returns the operator - or ~ if one comes next, and otherwise 0.
-func (p *parser) prefix() byte {
-	if p.next() == '-' && !p.seesSign() || p.next() == '~' {
-		return p.next()
-	}
-	return 0
+	return p.combine(opAnd, operands)
 }
 
 // prefixed applies opNot or opOptional. A stop word is ignored together with its operator, such as the "-in" of
@@ -220,9 +198,8 @@ func (p *parser) combine(op operator, operands []*node) *node {
 	return &node{op: op, operands: operands, stop: stop}
 }
 
-// operand parses one operand and its attributes. In dialect 1, "@field:" also applies to the words after the operand,
-// so this method may change *scope.
-func (p *parser) operand(scope *[]int) (n *node) {
+// operand parses one operand and its attributes.
+func (p *parser) operand(scope []int) (n *node) {
 	p.depth++
 	if p.depth > maxDepth {
 		return p.fail(fmt.Sprintf("a query has at most %d levels", maxDepth))
@@ -231,11 +208,11 @@ func (p *parser) operand(scope *[]int) (n *node) {
 	p.skipSeparators()
 	switch {
 	case !p.seesSign() && p.take("-"):
-		n = p.prefixed(opNot, p.operand(scope))
+		n = p.prefixed(opNot, p.operandOf(bindsNot, scope))
 	case p.take("~"): // an optional operand affects only the score
-		n = p.prefixed(opOptional, p.operand(scope))
+		n = p.prefixed(opOptional, p.operandOf(bindsOptional, scope))
 	case p.take("("):
-		n = p.union(*scope)
+		n = p.union(scope)
 		if p.takeArrow("[") {
 			p.fail("KNN must be the last part of the query, outside all parentheses")
 		}
@@ -245,9 +222,9 @@ func (p *parser) operand(scope *[]int) (n *node) {
 		n = &node{op: opMissing, field: p.field()}
 		p.expect(")")
 	case p.take("@"):
-		n = p.condition(scope)
+		n = p.condition()
 	default:
-		n = p.words(*scope)
+		n = p.words(scope)
 	}
 	if p.takeArrow("{") {
 		n = p.attributes(n)
@@ -372,8 +349,7 @@ func (p *parser) words(scope []int) *node {
 // as a stop word.
 func (p *parser) wordIn(scope []int, word pattern, plain bool) *node {
 	words, anyStart, anyEnd := appendWords(nil, word.text), word.anyStart, word.anyEnd
-	stop := plain && len(words) > 1 && !anyStart && !anyEnd &&
-		!p.q.keepsStopWords && p.q.def.isStopWord(words[1:len(words)-1])
+	stop := plain && !anyStart && !anyEnd && p.isStopWord(words)
 	if anyStart && len(words) > 2 {
 		words = words[1:]
 	}
@@ -383,6 +359,11 @@ func (p *parser) wordIn(scope []int, word pattern, plain bool) *node {
 	n := p.inFields(scope, words, true)
 	n.stop = n.stop || stop
 	return n
+}
+
+// isStopWord reports whether the query ignores words, which is the output of appendWords for one word.
+func (p *parser) isStopWord(words []byte) bool {
+	return len(words) > 1 && !p.q.keepsStopWords && p.q.def.isStopWord(words[1:len(words)-1])
 }
 
 const wildcards = "wildcards are not supported, except for * at the start or the end of a word or tag"

@@ -14,7 +14,8 @@ import (
 //	partialFormat, error, total, index bytes, number of failed keys, one failed key, its reason, number of hits
 //	each hit: key, bits of the distance, 1 if it is sortable, numeric sort key, string sort key, content
 //
-// This is followed by each hit's score as a float64, the survey counts, and the rows.
+// This is followed by each hit's score as a float64, the survey counts, and the rows. For FT.PROFILE, the number
+// of tested documents precedes the rows.
 const partialFormat = 1
 
 const errDamaged Error = "ERR another node has sent a damaged result, or one of a later release; try again when all nodes run the same release"
@@ -45,6 +46,9 @@ func (s *Search) Partial() []byte {
 	}
 	for _, n := range r.counts {
 		b = binary.AppendUvarint(b, uint64(n))
+	}
+	if s.q.profiled {
+		b = binary.AppendUvarint(b, uint64(r.tested))
 	}
 	b = binary.AppendUvarint(b, uint64(r.rowBytes))
 	for _, chunk := range r.rows {
@@ -81,6 +85,9 @@ func (s *Search) adopt(partial []byte) {
 	}
 	for i := 0; i < len(s.result.counts) && part.err == ""; i++ {
 		part.counts = append(part.counts, int(d.UpTo(limit)))
+	}
+	if s.q.profiled {
+		part.tested = int(d.UpTo(limit))
 	}
 	rows := d.Prefixed()
 	if len(rows) > 0 {

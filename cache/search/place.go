@@ -3,6 +3,7 @@ package search
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 
@@ -24,6 +25,7 @@ func appendPlace(data, text []byte) ([]byte, error) {
 
 // circle is the condition on a GEO field.
 type circle struct {
+	text   string // for FT.EXPLAIN
 	finder geo.Finder
 	areas  []geo.Range // score ranges that cover the circle; nil if its points may be anywhere
 }
@@ -40,6 +42,7 @@ func newCircle(field int, longitude, latitude, radius float64, unit []byte) (*no
 		return &node{}, false
 	}
 	c := &circle{finder: geo.NewFinder(s, false)}
+	c.text = fmt.Sprintf("%f,%f --> %f %s", longitude, latitude, radius, unit)
 	// Use the tree only for a small circle that is far from the poles and the 180th meridian.
 	if radius*s.Unit <= 500_000 && math.Abs(latitude) <= 70 && math.Abs(longitude) <= 160 {
 		c.areas = s.Areas(nil)

@@ -11,12 +11,14 @@ import (
 	"duva/resp"
 )
 
-// command is a parsed FT.SEARCH, FT.INFO, FT.TAGVALS, FT.AGGREGATE or FT.HYBRID command.
+// command is a parsed FT.SEARCH, FT.INFO, FT.TAGVALS, FT.AGGREGATE, FT.HYBRID, FT.EXPLAIN or FT.PROFILE
+// command.
 type command struct {
 	requests []*request // the searches to run
 	table    *table     // nil for FT.SEARCH and FT.INFO
 	fusion   *fusion    // nil except for FT.HYBRID
 	cursor   *Cursor    // nil without WITHCURSOR
+	explains explanation
 }
 
 func parseCommand(d *Definition, args [][]byte) (*command, error) {
@@ -31,6 +33,12 @@ func parseCommand(d *Definition, args [][]byte) (*command, error) {
 		c.parseHybrid(a, q)
 	case name.take("FT.TAGVALS"):
 		c.parseTagValues(a, q)
+	case name.take("FT.EXPLAIN"):
+		c.parseExplain(a, q, asText)
+	case name.take("FT.EXPLAINCLI"):
+		c.parseExplain(a, q, asLines)
+	case name.take("FT.PROFILE"):
+		c.parseProfile(a, q)
 	default:
 		q.parseSearch(a)
 	}
@@ -63,6 +71,10 @@ func (r Round) cutMark() (Round, bool) { return bytes.CutPrefix(r, []byte{revise
 
 // Query runs a command in rounds. In each round, every shard runs a [Search] and the Query merges the results.
 type Query struct {
+	// Parsed and Searched are the times since the start of the command at which NewQuery returned and the last round
+	// ended. The caller sets them, and FT.PROFILE reports them.
+	Parsed, Searched time.Duration
+
 	command  *command
 	round    Round
 	searches []*Search // one per request begun so far; the last one merges the current round
@@ -122,6 +134,25 @@ func (s *Search) join(c *command, round Round) bool {
 	}
 	return d.Done()
 }
+
+// ErrTimeout starts with the same words as the error in Redis.
+const ErrTimeout Error = "Timeout limit was reached: narrow the query, or raise its TIMEOUT or search-timeout"
+
+// Timeout returns how long the query may run, or 0 if there is no limit. usual is the limit in milliseconds for a query
+// without the TIMEOUT option. FT.INFO has no limit, because clients use it to wait until an index is built.
+func (q *Query) Timeout(usual int64) time.Duration {
+	const longest = 1 << 40 // milliseconds; sums of durations do not overflow
+	switch first := q.command.requests[0]; {
+	case first.info:
+		return 0
+	case first.timeout != none:
+		usual = int64(first.timeout)
+	}
+	return time.Duration(min(usual, longest)) * time.Millisecond
+}
+
+// HasRounds reports whether the query needs the shards. If not, it can be finished at once.
+func (q *Query) HasRounds() bool { return q.command.explains == unexplained }
 
 // Round returns the current round. The bytes are immutable, so other goroutines may read them.
 func (q *Query) Round() Round { return q.round }
@@ -246,8 +277,48 @@ func (q *Query) Cursor() *Cursor {
 	return q.command.cursor
 }
 
-// Reply appends the reply to a finished command. took is the execution time, which FT.HYBRID reports.
+// Reply appends the reply to a finished command. took is the execution time, which FT.HYBRID and FT.PROFILE report.
 func (q *Query) Reply(r *resp.Reply, took time.Duration) {
+	switch first := q.command.requests[0]; {
+	case !q.HasRounds():
+		first.replyExplanation(r, q.command.explains)
+	case first.profiled && q.failure() == "":
+		q.replyProfile(r, took)
+	default:
+		q.replyResults(r, took)
+	}
+}
+
+// failure returns the error reply of a finished command, or "" if it has succeeded.
+func (q *Query) failure() Error {
+	if q.command.table != nil {
+		return q.current().result.err
+	}
+	_, _, err := q.current().page()
+	return err
+}
+
+// Returned returns the keys of the documents in the reply to a finished command. It also reports whether the command
+// asked for documents, as opposed to a count, groups or a description.
+func (q *Query) Returned() (keys [][]byte, asked bool) {
+	s, t := q.current(), q.command.table
+	switch {
+	case !q.HasRounds() || q.failure() != "" || s.q.listsTags || t != nil && t.grouped:
+		return nil, false
+	case t != nil:
+		for _, row := range q.rows.rows {
+			keys = append(keys, row.Values[keyColumn].Text)
+		}
+		return keys, len(keys) > 0 || q.rows.total == 0
+	}
+	total, hits, _ := s.page()
+	for i := range hits {
+		keys = append(keys, hits[i].key)
+	}
+	return keys, len(keys) > 0 || total == 0 && s.q.limit > 0
+}
+
+func (q *Query) replyResults(r *resp.Reply, took time.Duration) {
 	switch s := q.current(); {
 	case q.rows == nil || s.result.err != "":
 		s.Reply(r)

@@ -21,7 +21,7 @@ func (f *fixture) answer(t testing.TB, command string, network func(s *Search) [
 		require.ErrorAs(t, err, new(Error))
 		return resp.Value{Kind: resp.KindError, Text: []byte(err.Error())}
 	}
-	for more := true; more; more = q.Next() {
+	for more := q.HasRounds(); more; more = q.Next() {
 		s, err := NewSearch(f.def, args, q.Round(), nil)
 		require.NoError(t, err)
 		q.Merge(network(f.run(s)))

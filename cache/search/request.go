@@ -14,6 +14,9 @@ type request struct {
 	info    bool // the command is FT.INFO, which counts all documents
 	revised bool // release 0.3.0 might answer differently; see Round
 
+	timeout  int  // TIMEOUT in milliseconds, or none
+	profiled bool // the command is FT.PROFILE
+
 	root    *node
 	terms   int
 	vectors []*vectorClause
@@ -82,7 +85,7 @@ type options struct {
 func newRequest(d *Definition) *request {
 	q := &request{
 		def: d, root: &node{op: opAll}, knn: none, sortField: none, sortDistance: none,
-		limit: 10, dialect: 1, scorerName: scorerNames[bm25],
+		limit: 10, dialect: 1, timeout: none, scorerName: scorerNames[bm25],
 	}
 	for i := range d.fields {
 		if d.fields[i].typ == textField {
@@ -177,8 +180,8 @@ func (q *request) parseCommonOption(a *arguments, option string) bool {
 	case "LANGUAGE":
 		q.language = a.keyword(option)
 	case "WITHCOUNT", "WITHOUTCOUNT": // the total is always exact
-	case "TIMEOUT": // ignored, because a search never returns partial results
-		a.integer(option, 0, math.MaxInt)
+	case "TIMEOUT":
+		q.timeout = a.integer(option, 0, math.MaxInt)
 	case "SLOP", "INORDER", "EXPANDER":
 		a.unsupported(option, "a phrase is written in quotes, and VERBATIM turns stemming off")
 	case "HIGHLIGHT", "SUMMARIZE", "EXPLAINSCORE", "PAYLOAD", "WITHPAYLOADS", "WITHSORTKEYS":

@@ -13,6 +13,8 @@ type result struct {
 	total int
 	hits  []hit // the best hits, ordered by request.compare
 
+	tested int // number of times that a document was tested against the query, for FT.PROFILE
+
 	counts   []int    // survey counts
 	rows     [][]byte // chunks of encoded rows; see rows.go
 	rowBytes int
@@ -134,6 +136,7 @@ func (s *Search) add(part *result) {
 		return
 	}
 	r.total += part.total
+	r.tested += part.tested
 	r.indexBytes += part.indexBytes
 	r.failed += part.failed
 	if part.failure.reason != "" && (r.failure.reason == "" || part.failure.key < r.failure.key) {

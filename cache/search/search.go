@@ -295,6 +295,7 @@ func (s *Search) advanceSpan(p *span) {
 // read it.
 func (s *Search) accepts(doc uint32) (key []byte, ok bool) {
 	s.left -= visitWork
+	s.result.tested++
 	s.scan.floor = s.left - maxMatchWork
 	if doc >= s.scan.index.end {
 		return nil, false
