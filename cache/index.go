@@ -60,6 +60,15 @@ func (s *Space) Indexes(key []byte) bool {
 	return ix != nil && ix.coverage.Covers(key)
 }
 
+// IndexShare estimates the memory that the indexes use for a key in database 0.
+func (s *Space) IndexShare(key []byte) int {
+	k := s.layout.Key(key)
+	if it := s.locate(0, &k); it.ok() {
+		return it.indexShare()
+	}
+	return 0
+}
+
 // BuildIndexes runs one slice of indexing the keys that predate their index, and reports whether more remain.
 func (s *Space) BuildIndexes(now Millis) (more bool) {
 	for _, st := range s.stores {

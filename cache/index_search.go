@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"time"
+
 	"duva/cache/search"
 	"duva/resp"
 )
@@ -26,8 +28,8 @@ type Search struct {
 	joint *search.Joint
 }
 
-// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE, FT.HYBRID or FT.TAGVALS. It runs in rounds, each of which merges
-// the results of [Index.SearchRound] from all shards. See [Space.Answer].
+// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE or similar command. It runs in rounds, each of which merges the
+// results of [Index.SearchRound] from all shards. See [Space.Answer].
 type Query = search.Query
 
 // QueryCursor holds the rows of a Query that have not been read yet.
@@ -39,23 +41,60 @@ func (x *Index) Query(args [][]byte) (*Query, error) {
 	return search.NewQuery(x.def, args)
 }
 
-// Answer runs a Query to completion without yielding. The Space must have all shards. args and readable are passed to
-// SearchRound.
-func (s *Space) Answer(q *Query, x *Index, args [][]byte, readable func(key []byte) bool, now Millis) error {
-	for more := true; more; more = q.Next() {
-		part, err := x.SearchRound(args, q.Round(), readable)
+// ErrSearchTimeout is the reply to a Query that has exceeded its timeout.
+const ErrSearchTimeout = search.ErrTimeout
+
+// Answering holds what Space.Answer needs in addition to the query.
+type Answering struct {
+	Index    *Index
+	Args     [][]byte              // passed to SearchRound
+	Readable func(key []byte) bool // passed to SearchRound
+	Now      Millis
+
+	Elapsed func() time.Duration // returns the time since the command started
+	Timeout time.Duration        // 0 if there is none
+}
+
+func (a *Answering) expired() bool { return a.Timeout > 0 && a.Elapsed() >= a.Timeout }
+
+// Answer runs a Query to completion without yielding. The Space must have all shards. A query changes no key, so its
+// timeout cannot make replicas differ.
+func (s *Space) Answer(q *Query, a Answering) error {
+	q.Parsed = a.Elapsed()
+	for more := q.HasRounds(); more; more = q.Next() {
+		part, err := a.Index.SearchRound(a.Args, q.Round(), a.Readable)
 		if err != nil {
 			return err
 		}
 		for _, shard := range s.layout.Present() {
-			for !part.Step(s, shard, now) {
+			for !part.Step(s, shard, a.Now) {
+				if a.expired() {
+					return ErrSearchTimeout
+				}
 			}
 		}
 		q.Merge(part.Partial())
 	}
+	q.Searched = a.Elapsed()
 	for !q.Finish() {
+		if a.expired() {
+			return ErrSearchTimeout
+		}
 	}
 	return nil
+}
+
+// CountSearch counts the outcome of a search in the statistics by prefix: a hit for each key that it returned, or one
+// miss if it found nothing. The hit ratio of a semantic cache is then that of its prefix. The keys may belong to any
+// shard or node.
+func (s *Space) CountSearch(x *Index, returned [][]byte) {
+	st := s.stores[0]
+	for _, key := range returned {
+		st.countRead(&Key{Bytes: key}, true)
+	}
+	if prefixes := x.Prefixes(); len(returned) == 0 && len(prefixes) == 1 && st.prefixes != nil {
+		st.prefixes.countMissUnder(prefixes[0])
+	}
 }
 
 // SearchRound prepares one round of a Query that was parsed from the same command. Only that query can merge the

@@ -55,6 +55,7 @@ type prefixSampler struct {
 	// As of the last sample of the keys.
 	keys      int
 	bytes     int
+	indexed   int    // memory of the search indexes
 	changes   uint64 // see prefixSampler.changed
 	sampledAt Millis
 
@@ -96,6 +97,16 @@ func (st *store) sampleRead(k *Key, hit bool) {
 		p.note(k, prefix.Counts{Hits: n})
 	default:
 		p.note(k, prefix.Counts{Misses: n})
+	}
+}
+
+// countMissUnder counts a miss for an unknown key that would start with the given prefix.
+func (p *prefixSampler) countMissUnder(start string) {
+	if p.st.readPace.Due() {
+		p.shared.mu.Lock()
+		name := p.shared.census.Largest(start)
+		p.shared.mu.Unlock()
+		p.st.sampleRead(&Key{Bytes: []byte(name)}, false)
 	}
 }
 
@@ -163,7 +174,7 @@ func (p *prefixSampler) renew() {
 		}
 	}
 	shared.keys += keys - p.keys
-	p.bytes = st.itemBytes()
+	p.bytes, p.indexed = st.itemBytes(), st.indexBytes()
 	p.keys, p.changes, p.sampledAt = keys, p.changes+p.changed(), st.sweepNow
 	shared.census.Renew(p.owner, p.sampleKeys, &p.events, max(1, sampledNames/4/st.layout.Owners))
 	shared.small.Store(shared.census.Smallness(st.eviction.Limit))
@@ -209,9 +220,10 @@ func (p *prefixSampler) eachPage(stride uint32, visit func(pn uint32)) {
 	}
 }
 
-// sizeTimes returns the total size of the given number of keys like this one.
+// sizeTimes returns the total size of the given number of keys like this one, including their share of the search
+// indexes.
 func (it item) sizeTimes(keys float64) prefix.Size {
-	size := prefix.Size{Keys: keys, Bytes: keys * float64(it.roughMemory())}
+	size := prefix.Size{Keys: keys, Bytes: keys * float64(it.roughMemory()+it.indexShare())}
 	size.SavedBytes = keys * float64(it.savedBytes())
 	if !it.d.st.eviction.Volatile || it.s.meta&metaDeadline != 0 {
 		size.EvictableBytes = size.Bytes
@@ -231,7 +243,9 @@ func (s *Space) SamplePrefixes() {
 	}
 	p.shared.mu.Lock()
 	defer p.shared.mu.Unlock()
-	if n := p.changed(); n > uint64(p.keys/64) || n > 0 && (asked || p.outgrown()) || now-p.sampledAt >= sampleAge {
+	n := p.changed()
+	differs := n > 0 || st.indexBytes() != p.indexed
+	if n > uint64(p.keys/64) || differs && (asked || p.outgrown()) || now-p.sampledAt >= sampleAge {
 		p.renew()
 	}
 	p.passEvents()

@@ -94,8 +94,9 @@ func (m *Member) Forward(shard int, proto int8, command []byte, waits bool, repl
 }
 
 // forwardTo implements node.Ports.ForwardTo.
-func (m *Member) forwardTo(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error)) {
-	m.links.Forward(peer, proto, command, false, reply)
+func (m *Member) forwardTo(peer string, proto int8, command []byte,
+	reply func(answer []byte, sent bool, err error)) (end func(how string)) {
+	return m.links.Forward(peer, proto, command, false, reply)
 }
 
 // Line implements node.Cluster.

@@ -3,6 +3,7 @@ package prefix
 import (
 	"bytes"
 	"slices"
+	"strings"
 )
 
 const (
@@ -74,6 +75,17 @@ func (c *Census) Count(events *Sample[Counts]) {
 	for name, counts := range events.all {
 		c.classes[c.table.Find(name)].Counts.add(counts)
 	}
+}
+
+// Largest returns the prefix with the most keys among those that begin with start, or start itself if there is none.
+func (c *Census) Largest(start string) string {
+	name, keys := start, 0.0
+	for i := range c.classes {
+		if k := &c.classes[i]; k.Keys > keys && strings.HasPrefix(k.name, start) {
+			name, keys = k.name, k.Keys
+		}
+	}
+	return name
 }
 
 // ResetCounts sets all Counts to zero.

@@ -325,6 +325,19 @@ func (c *conn) left(fd uintptr) bool {
 	return c.park()
 }
 
+// probe reports whether the client has ended the connection. The node calls it from another goroutine while the driver
+// waits for a round: see node.Client.OnProbe.
+func (c *conn) probe() (ended bool) {
+	c.srv.mu.Lock()
+	nc := c.nc
+	c.srv.mu.Unlock()
+	if nc == nil {
+		return c.member.hungUp()
+	}
+	raw, err := transport(nc).(syscall.Conn).SyscallConn()
+	return err != nil || raw.Control(func(fd uintptr) { ended = hungUp(fd) }) != nil || ended
+}
+
 // delayed reports whether the client's request must stay in the socket. The delay ends when the client leaves.
 func (c *conn) delayed(fd uintptr) bool {
 	if !c.client.Delayed() {

@@ -13,6 +13,8 @@ import (
 // member is empty: on this system each client has a goroutine.
 type member struct{ never, joins, left bool }
 
+func (*member) hungUp() bool { panic("netio: no loops on this system") }
+
 type loops struct{}
 
 func (*loops) prepare(*Server) {}

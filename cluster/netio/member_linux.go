@@ -56,6 +56,9 @@ func newSeat(l *loop, c *conn) *seat {
 	return s
 }
 
+// hungUp reports whether the client has ended the connection, while a loop has it.
+func (m *member) hungUp() bool { return hungUp(uintptr(m.seat.fd)) }
+
 // calmRounds is the number of reads with short commands after which a client returns to its loop.
 const calmRounds = 64
 

@@ -118,6 +118,14 @@ func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
 	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
 }
 
+// unknownToDrop replaces indexset.ErrUnknown with the error that a command that drops an index returns instead.
+func unknownToDrop(err error) error {
+	if errors.Is(err, indexset.ErrUnknown) {
+		return indexset.ErrUnknownToDrop
+	}
+	return err
+}
+
 // ftEdit implements FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE and FT.ALIASDEL.
 func ftEdit(a *nodeActor, c *Client, call *cache.Call) {
 	if call.Cmd.Flags&cache.DenyOOM != 0 && a.node.full() {
@@ -164,7 +172,7 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	x := &a.node.indexes
 	switch args, fromPeer := call.Args, c.sess.Relays() && c.sess.User() == nil; {
 	case fromPeer && cache.Is(args[1], "round") && len(args) > 2:
-		x.searchForPeer(args[2], args[3:], c.laterReply())
+		c.searchForPeer(args[2], args[3:])
 	case fromPeer && cache.Is(args[1], "cursor") && len(args) > 5:
 		if !x.cursors.use(string(args[2]), args[3:], call.Reply) {
 			call.Reply.Error(string(errNoCursor))

@@ -27,6 +27,8 @@ func (r Refusal) Error() string { return string(r) }
 const (
 	ErrExists  Refusal = "Index already exists"
 	ErrUnknown Refusal = "Unknown index name"
+
+	ErrUnknownToDrop Refusal = "Unknown Index name" // from FT.DROPINDEX and FT.DROP
 )
 
 // Definition is an index with its stored form.
