@@ -128,7 +128,7 @@ func (c *searcher) judge(p *progress, stage int, found bool) string {
 
 func (c *searcher) replied(args []string, r nodetest.Reply) {
 	w, fault := c.s.w, r.Err()
-	if fault != "" && fault != "Unknown index name" {
+	if fault != "" && !strings.EqualFold(fault, "Unknown index name") {
 		w.Failf("the reply to %q is %s", args, fault)
 		return
 	}

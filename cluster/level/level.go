@@ -60,4 +60,6 @@ const (
 	// Logouts from the console don't affect entries, so any two nodes that support this level exchange them, whatever
 	// the cluster's level.
 	Logouts = 13
+
+	Explain = 13 // FT.EXPLAIN, FT.EXPLAINCLI, FT.PROFILE and FT.DROP
 )

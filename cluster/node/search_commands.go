@@ -106,16 +106,22 @@ func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 	}
 }
 
-// ftDropIndex implements FT.DROPINDEX index. For the DD option, the session first deletes the keys, and then runs this
-// command without DD.
+// ftDropIndex implements FT.DROPINDEX index and FT.DROP index KEEPDOCS. For the forms that delete the keys, the session
+// first does that, and then runs FT.DROPINDEX index.
 func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
-	emptyOption := len(call.Args) == 3 && len(call.Args[2]) == 0 // redis-py 4.6 to 5.3 sends "" in place of DD
-	if len(call.Args) > 2 && !emptyOption {
+	keeps := "" // redis-py 4.6 to 5.3 sends "" in place of DD
+	if call.Cmd.Name == "ft.drop" {
+		keeps = "keepdocs"
+	}
+	if len(call.Args) > 3 || len(call.Args) == 3 && !cache.Is(call.Args[2], keeps) {
 		call.Reply.Error(cache.ErrSyntax)
 		return
 	}
 	name := string(call.Args[1])
-	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
+	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) {
+		next, err := present.Without(name)
+		return next, unknownToDrop(err)
+	})
 }
 
 // unknownToDrop replaces indexset.ErrUnknown with the error that a command that drops an index returns instead.
@@ -155,7 +161,7 @@ func ftList(a *nodeActor, c *Client, call *cache.Call) {
 	})
 }
 
-// ftSearch implements FT.SEARCH, FT.HYBRID, FT.TAGVALS and FT.INFO.
+// ftSearch implements FT.SEARCH, FT.HYBRID, FT.TAGVALS, FT.INFO, FT.EXPLAIN, FT.EXPLAINCLI and FT.PROFILE.
 func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 	c.query(call.Cmd, call.Args, (*cache.Query).Reply)
 }
@@ -246,6 +252,13 @@ func queryRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) com
 	return c
 }
 
+// explainRow returns the definition of FT.EXPLAIN or FT.EXPLAINCLI.
+func explainRow(name, summary string) command {
+	return queryRow(ftSearch, cache.Command{Name: name, Summary: summary, Level: level.Explain,
+		Complexity: "O(N) where N is the length of the query", Traits: trait.AllNodes | trait.TakesDialect,
+		Syntax: "index:string query:string [option:string [option:string ...]]"})
+}
+
 // editRow is like searchRow, for a command implemented by ftEdit.
 func editRow(row cache.Command) command {
 	row.Level, row.Flags, row.Complexity = level.Ranking, row.Flags|cache.Write, "O(K) where K is the number of fields"
@@ -270,7 +283,7 @@ var searchCommands = []command{
 	{run: ftConfig, shards: true, Name: "ft.config", Group: "search", Since: "8.0.0",
 		Flags: configFlags | cache.NoMulti, Level: level.Facets, Complexity: "O(1)",
 		Tips:    "request_policy:all_nodes response_policy:all_succeeded",
-		Summary: "Returns or changes DEFAULT_DIALECT, which is the setting search-default-dialect.",
+		Summary: "Returns or changes DEFAULT_DIALECT or TIMEOUT (search-default-dialect and search-timeout).",
 		Traits:  trait.ThisNode | trait.Audited, Syntax: "<GET|SET> option:string [value]"},
 	searchRow(ftCursor, cache.Command{Name: "ft.cursor", Level: level.Ranking, Flags: cache.ReadOnly,
 		Complexity: "O(N) where N is the number of rows returned", Traits: trait.AllShards,
@@ -287,10 +300,17 @@ var searchCommands = []command{
 		Summary:    "Creates an index of the hashes or JSON documents whose keys have certain prefixes.",
 		Traits:     trait.AllNodes | trait.Audited,
 		Syntax:     "index:string [ON <HASH|JSON>] [PREFIX count prefix:string [prefix:string ...]] SCHEMA definition:string [definition:string ...]"}),
+	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.drop", Flags: cache.Write,
+		Level: level.Explain, Categories: cache.CategoryDangerous, Traits: trait.AllShards | trait.Audited,
+		Complexity: "O(N) where N is the number of keys in the index, or O(1) with KEEPDOCS",
+		Summary:    "Deletes an index, and without KEEPDOCS also its keys.", Syntax: "index:string [KEEPDOCS]"}),
 	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.dropindex", Flags: cache.Write,
+		Categories: cache.CategoryDangerous,
 		Complexity: "O(1), or with DD O(N) where N is the number of keys in the index",
 		Traits:     trait.AllShards | trait.Audited,
 		Summary:    "Deletes an index, and with DD also its keys.", Syntax: "index:string [DD]"}),
+	explainRow("ft.explain", "Shows how a query is parsed."),
+	explainRow("ft.explaincli", "Shows how a query is parsed, as an array of lines."),
 	queryRow(ftSearch, cache.Command{Name: "ft.info", Complexity: "O(1), or O(N) for a user who may not read all keys",
 		Traits: trait.AllShards, Summary: "Returns the definition of an index and the number of its keys.",
 		Syntax: "index:string"}),
@@ -302,39 +322,58 @@ var searchCommands = []command{
 		Traits:     trait.ThisNode,
 		Summary:    "Runs a part of a command about indexes. Only the server itself sends it.",
 		Syntax:     "argument:string [argument:string ...]"}),
+	queryRow(ftSearch, cache.Command{Name: "ft.profile", Level: level.Explain,
+		Complexity: "O(N) where N is the number of matching keys", Traits: trait.AllShards | trait.TakesDialect,
+		Summary: "Runs a search or an aggregation, and reports its time and the number of keys that it tested.",
+		Syntax:  "index:string <SEARCH|AGGREGATE> [LIMITED] QUERY query:string [option:string [option:string ...]]"}),
 	queryRow(ftSearch, cache.Command{Name: "ft.search", Complexity: "O(N) where N is the number of matching keys",
 		Summary: "Returns the keys of an index that match a query, with their contents.",
 		Traits:  trait.AllShards | trait.TakesDialect,
 		Syntax: "index:string query:string [NOCONTENT] [WITHSCORES] [RETURN count field [field ...]] [SORTBY sortby:string [ASC|DESC]] [LIMIT offset num:integer] " +
-			"[PARAMS nargs:integer name value [name value ...]] [DIALECT dialect:integer]"}),
+			"[TIMEOUT timeout:integer] [PARAMS nargs:integer name value [name value ...]] [DIALECT dialect:integer]"}),
 	queryRow(ftSearch, cache.Command{Name: "ft.tagvals", Level: level.Facets,
 		Complexity: "O(N) where N is the number of keys in the index", Traits: trait.AllShards,
 		Summary: "Returns the distinct tags of a field.", Syntax: "index:string field"}),
 }
 
-// dialectOption is FT.CONFIG's name for the search-default-dialect setting.
-const dialectOption = "DEFAULT_DIALECT"
+// searchOption is one of FT.CONFIG's names for a setting.
+type searchOption struct {
+	name, setting string
+	value         func(*config.Config) int64
+}
+
+var searchOptions = []searchOption{
+	{"DEFAULT_DIALECT", "search-default-dialect", func(c *config.Config) int64 { return c.SearchDialect }},
+	{"TIMEOUT", "search-timeout", func(c *config.Config) int64 { return c.SearchTimeout }},
+}
 
 // ftConfig implements FT.CONFIG GET option and FT.CONFIG SET option value.
 func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 	args, r := call.Args, call.Reply
 	gets, sets := len(args) == 3 && cache.Is(args[1], "get"), len(args) == 4 && cache.Is(args[1], "set")
-	switch known := bytes.EqualFold(args[2], []byte(dialectOption)); {
-	case sets && known:
-		call.Args = [][]byte{args[0], args[1], []byte("search-default-dialect"), args[3]}
+	named := slices.DeleteFunc(slices.Clone(searchOptions), func(o searchOption) bool {
+		return !bytes.EqualFold(args[2], []byte(o.name)) && (sets || string(args[2]) != "*")
+	})
+	switch {
+	case sets && len(named) > 0:
+		call.Args = [][]byte{args[0], args[1], []byte(named[0].setting), args[3]}
 		configSet(a, c, call)
 		call.Args = args
 	case sets:
-		r.Error("ERR Invalid option: the only one is " + dialectOption)
-	case gets && (known || string(args[2]) == "*"):
-		if r.Proto != 3 {
-			r.Array(1) // in RESP2, each pair is a nested array
-		}
-		r.Map(1)
-		r.BulkString(dialectOption)
-		r.BulkString(strconv.FormatInt(a.node.Config().SearchDialect, 10))
+		r.Error("ERR Invalid option: want DEFAULT_DIALECT or TIMEOUT")
 	case gets:
-		r.Map(0)
+		if r.Proto == 3 {
+			r.Map(len(named))
+		} else {
+			r.Array(len(named))
+		}
+		for _, o := range named {
+			if r.Proto != 3 {
+				r.Array(2)
+			}
+			r.BulkString(o.name)
+			r.BulkString(strconv.FormatInt(o.value(a.node.Config()), 10))
+		}
 	default:
 		r.Error(cache.ErrSyntax)
 	}
@@ -347,5 +386,13 @@ func withDialect(cfg *config.Config, cmd *cache.Command, args [][]byte) [][]byte
 	if dialect <= 1 || !cmd.Has(trait.TakesDialect) {
 		return args
 	}
-	return slices.Concat(args[:3], [][]byte{[]byte("DIALECT"), strconv.AppendInt(nil, dialect, 10)}, args[3:])
+	options := 3
+	if cmd.Name == "ft.profile" { // the query follows QUERY
+		options += slices.IndexFunc(args[2:], func(arg []byte) bool { return cache.Is(arg, "query") }) + 1
+	}
+	if options > len(args) {
+		return args
+	}
+	option := [][]byte{[]byte("DIALECT"), strconv.AppendInt(nil, dialect, 10)}
+	return slices.Concat(args[:options], option, args[options:])
 }

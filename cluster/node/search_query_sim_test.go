@@ -47,7 +47,7 @@ func TestAliasesAndAddedFieldsAreStoredWithTheirIndex(t *testing.T) {
 		assert.Contains(t, w.Direct().Do("HEALTH", "FINDINGS").String(), "index-not-stemmed")
 		expectReplies(t, w.Direct(), `
 			HSET k w Kinder => :1
-			FT.DROPINDEX now DD => -Unknown index name
+			FT.DROPINDEX now DD => -Unknown Index name
 			FT.SEARCH now kinder NOCONTENT => [:1 "k"]
 			FT._LIST => ["i"]
 			FT.DROPINDEX i => +OK
@@ -95,15 +95,16 @@ func TestTheDefaultDialectHoldsUnlessAQueryStatesOne(t *testing.T) {
 		expectReplies(t, d, `
 			FT.CREATE i SCHEMA t TEXT => +OK
 			HSET k t tea => :1
-			FT.SEARCH i -milk,tea => -ERR Syntax error
+			HSET other t water => :1
+			FT.SEARCH i -milk,tea NOCONTENT => [:2 "k" "other"]
 			FT.CONFIG SET DEFAULT_DIALECT 5 => -ERR CONFIG SET failed
-			FT.CONFIG SET TIMEOUT 2 => -ERR Invalid option
+			FT.CONFIG SET MINPREFIX 2 => -ERR Invalid option
 			FT.CONFIG SET DEFAULT_DIALECT => -ERR syntax error
 			FT.CONFIG SET default_dialect 2 => +OK
-			FT.CONFIG GET * => [["DEFAULT_DIALECT" "2"]]
+			FT.CONFIG GET * => [["DEFAULT_DIALECT" "2"] ["TIMEOUT" "0"]]
 			CONFIG GET search-default-dialect => ["search-default-dialect" "2"]
 			FT.SEARCH i -milk,tea NOCONTENT => [:1 "k"]
-			FT.SEARCH i -milk,tea DIALECT 1 => -ERR Syntax error
+			FT.SEARCH i -milk,tea NOCONTENT DIALECT 1 => [:2 "k" "other"]
 			MULTI => +OK
 			FT.AGGREGATE i -milk,tea LOAD 1 t => +QUEUED
 			EXEC => [[:1 ["t" "tea"]]]`)

@@ -23,9 +23,7 @@ var omitted = func() map[string]string {
 		noArrays: "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset",
 		noMigration: "trimslots cluster|migration cluster|syncslots cluster|migrateslots cluster|getslotmigrations " +
 			"cluster|cancelslotmigrations",
-		noLanguage: "ft.dictadd ft.dictdel ft.dictdump ft.spellcheck ft.sugadd ft.sugdel ft.sugget ft.suglen ft.syndump ft.synupdate",
-		"Duva shows no plans of queries: SLOWLOG shows the searches that take long": "ft.explain ft.explaincli ft.profile",
-		"use FT.DROPINDEX, with DD to delete the keys too":                          "ft.drop",
+		noLanguage:   "ft.dictadd ft.dictdel ft.dictdump ft.spellcheck ft.sugadd ft.sugdel ft.sugget ft.suglen ft.syndump ft.synupdate",
 		noRedisLinks: "replconf client|import-source",
 		"use DUMP and RESTORE, or IMPORT FROM for all keys of a server": "migrate",
 		"Duva cannot load modules":                                      "module|load module|loadex module|unload",

@@ -94,6 +94,7 @@ func surveyServer(url, password string, times schedule, p *progress) (*estimate.
 		return nil, err
 	}
 	s.readSettings()
+	s.readIndexes()
 	return s.survey, nil
 }
 

@@ -66,7 +66,7 @@ func repeat(t *testing.T, c *proctest.Client, n int, command string) {
 }
 
 func fact(t *testing.T, c *proctest.Client, name string) float64 {
-	n, err := strconv.ParseFloat(estimate.ParseInfo(string(do(t, c, "INFO").Text))[name], 64)
+	n, err := strconv.ParseFloat(estimate.ParseInfo(string(do(t, c, "INFO all").Text))[name], 64)
 	require.NoError(t, err, name)
 	return n
 }

@@ -238,6 +238,7 @@ func (s *server) addNode(c *conn, info estimate.Info) error {
 	if _, err := c.ask("CLIENT", "NO-TOUCH", "ON"); err != nil {
 		s.source.Touched = true
 	}
+	c.addSearchInfo(info)
 	databases := s.source.AddNode(info)
 	if len(databases) == 0 && info.LinkDown() {
 		return fmt.Errorf("%s is a replica with no keys and no link to its master; assess the master instead", c.Name)

@@ -52,7 +52,7 @@ func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, l
 			}
 			return nil, nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
 		}
-		creates = append(creates, definition(name, info))
+		creates = append(creates, IndexDefinition(name, info))
 	}
 	aliases, lost := extras(c.RedisConn, names, data)
 	for i, create := range creates {
@@ -124,9 +124,9 @@ func listIndexes(c *outbound.RedisConn) (names []string, err error) {
 	return names, err
 }
 
-// definition converts Redis's RESP2 reply to FT.INFO into an FT.CREATE command. It keeps options that this server may
-// not support, because an error is better than an index that matches different keys.
-func definition(name string, info resp.Value) [][]byte {
+// IndexDefinition converts Redis's RESP2 reply to FT.INFO into an FT.CREATE command. It keeps options that this server
+// may not support, because an error is better than an index that matches different keys.
+func IndexDefinition(name string, info resp.Value) [][]byte {
 	rule := infoField(info, "index_definition")
 	words := append([]string{"FT.CREATE", name, "ON", string(infoField(rule, "key_type").Text)},
 		counted("PREFIX", infoField(rule, "prefixes"))...)

@@ -27,7 +27,7 @@ const (
 
 	AsksSubscribers // its reply covers the subscribers on all nodes
 	ChangesScripts  // changes the script cache
-	TakesDialect    // Args[2] is a query, which the DIALECT option may follow
+	TakesDialect    // it has a query, which the DIALECT option may follow
 	TellsTime       // its reply is the server's time
 
 	OnOrigins    // concerns origins' keys or writes, so the leaders run it

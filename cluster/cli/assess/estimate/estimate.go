@@ -41,6 +41,7 @@ type pick struct {
 	*Key
 	size
 	weight  float64 // the number of keys that it represents; 0 if it is used only for training
+	indexed float64 // its share of the search indexes in Duva; included in size
 	certain bool    // every possible sample of this survey includes it
 	heldOut bool    // it is excluded from dictionary training
 }
@@ -98,12 +99,12 @@ func (r *Result) completeRows(tables float64) {
 	for _, row := range r.rows {
 		share := row.keys / float64(source.Keys())
 		row.add(size{tables, tables}, share)
-		row.memory += float64(source.tables) * share
+		row.memory += float64(source.tables)*share + source.indexes.sourceShare(row.indexed)
 		memory += row.memory
 	}
 	// The rows can add up to more than the source uses, because MEMORY USAGE counts a shared value once for each key
 	// that refers to it. If so, scale them down.
-	if actual := float64(source.data + source.tables); source.data > 0 && memory > float64(source.used) {
+	if actual := float64(source.data + source.tables + source.indexes.bytes); source.data > 0 && memory > float64(source.used) {
 		for _, row := range r.rows {
 			row.memory *= actual / memory
 		}
@@ -206,6 +207,7 @@ func (r *Result) measureRaw() (prefixes []string, err error) {
 		return nil, err
 	}
 	prefixes = e.prefixes()
+	r.measureIndexes(e)
 	for _, p := range r.picks {
 		p.raw = p.measure(e)
 		p.packed = p.raw
@@ -272,7 +274,7 @@ func (p *pick) mayShrink() bool { return !p.Value.part || p.Type == "list" }
 
 // measure removes the pick from an engine, and returns the bytes that its whole value would take there.
 func (p *pick) measure(e *engine) float64 {
-	return e.remove(p.Key)*p.Value.scale + p.Value.long + p.Value.unread
+	return e.remove(p.Key)*p.Value.scale + p.Value.long + p.Value.unread + p.indexed
 }
 
 // uncertainty returns the margin of error: two standard errors of the survey and the sample, plus the allowances for

@@ -2,9 +2,9 @@ package estimate
 
 import (
 	"io"
-	"strings"
 
 	"duva/cache"
+	"duva/cluster/node/indexset"
 	"duva/persist/rdb"
 )
 
@@ -42,7 +42,7 @@ func (s *Survey) readFile(in io.Reader, size int64) error {
 		case rdb.KindAux:
 			f.addAuxField(string(e.Key), string(e.Value))
 		case rdb.KindModule:
-			s.source.search = s.source.search || strings.HasPrefix(string(e.Key), "ft_")
+			s.source.addModuleIndexes(&e)
 		case rdb.KindLoss:
 			if !e.Loss.Partial {
 				s.addUnsupported(e.Loss.What)
@@ -63,6 +63,9 @@ func (f *fileSurvey) addAuxField(name, value string) {
 	case "aof-base", "aof-preamble":
 		f.source.aofBase = value == "1"
 		f.source.appendOnly = f.source.aofBase
+	case indexset.Aux:
+		create, _ := indexset.Command([]byte(value)) // AddIndex rejects a damaged one
+		f.source.AddIndex(create)
 	case "valkey-ver":
 		f.source.product = valkey
 	}

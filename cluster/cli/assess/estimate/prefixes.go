@@ -14,6 +14,7 @@ type row struct {
 	size
 	label        string
 	keys, memory float64
+	indexed      float64               // the part of size that is in search indexes
 	byReason     [len(reasons)]float64 // uncompressed bytes, by reason
 }
 
@@ -61,6 +62,7 @@ func rowsOf(picks []*pick, prefixes []string) (rows []*row) {
 			byLabel[label] = r
 			rows = append(rows, r)
 		}
+		r.indexed += p.indexed * p.weight
 		r.keys += p.weight
 		r.memory += p.weight * float64(p.Memory)
 		r.add(p.size, p.weight)

@@ -50,6 +50,7 @@ func (r *Result) summary() []string {
 	}
 	lines := []string{fmt.Sprintf("%s Duva would use %s with compression, and %s without.",
 		present, memory(r.total.packed), memory(r.total.raw))}
+	lines = append(lines, source.indexes.summary()...)
 	if source.aofBase {
 		lines = append(lines, onlyBase)
 	}
@@ -180,9 +181,6 @@ func (r *Result) sourceNotes() (lines []string) {
 	}
 	if source.linkDown {
 		lines = append(lines, "A replica has no link to its master, so its keys may be out of date.")
-	}
-	if source.search {
-		lines = append(lines, "The estimate does not include search indexes.")
 	}
 	if source.Touched && r.sampledKeys > 0 {
 		lines = append(lines, "The server rejected CLIENT NO-TOUCH, so the sampled keys now count as recently used.")

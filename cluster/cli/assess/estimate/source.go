@@ -33,6 +33,7 @@ type Source struct {
 
 	commands, modules []string
 	bins              []bin
+	indexes           searchIndexes
 }
 
 // Database is one database of one node.
@@ -127,6 +128,8 @@ func (s *Source) AddNode(info Info) []*Database {
 	} else {
 		s.limit = 0 // if any shard has no limit, neither does the cluster
 	}
+	s.indexes.bytes += info.indexBytes()
+	s.search = s.search || info.number("search_number_of_indexes") > 0
 	s.peak += info.number("used_memory_peak")
 	s.hasReplicas = s.hasReplicas || info.Replica() || info.number("connected_slaves") > 0 || info["replicated"] == "1"
 	s.linkDown = s.linkDown || info.LinkDown()
@@ -144,7 +147,7 @@ func (s *Source) AddNode(info Info) []*Database {
 	tables := info.tableBytes(added)
 	s.tables += tables
 	if holdsOtherShards := info.Duva() && info.Clustered(); !holdsOtherShards {
-		s.data += max(0, info.keyBytes()-tables)
+		s.data += max(0, info.keyBytes()-tables-info.indexBytes())
 	}
 	return added
 }
