@@ -11,7 +11,7 @@ import (
 // Type is the module type for t-digests. In an RDB file, a digest consists of its compression, minimum, maximum and
 // capacity, its numbers of merged and unmerged centroids and of compressions, and its merged and unmerged weight. The
 // means of the merged centroids follow, and then their weights.
-var Type = &module.Type{Name: "TDIS-TYPE", NewWorkspace: newWorkspace, Save: save, Load: load}
+var Type = &module.Type{Name: "TDIS-TYPE", NewWorkspace: newWorkspace, Save: save, Load: load, Check: check}
 
 var (
 	errParameters = errors.New("the digest has an impossible compression or number of centroids")

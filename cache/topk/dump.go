@@ -9,7 +9,7 @@ import (
 
 // Type is the module type for Top-K lists. In an RDB file, a list consists of k, its width, depth and decay, its cells,
 // its heap, and the name of each heap entry with a zero byte at the end.
-var Type = &module.Type{Name: "TopK-TYPE", Save: save, Load: load}
+var Type = &module.Type{Name: "TopK-TYPE", Save: save, Load: load, Check: check}
 
 // In an RDB file, a heap entry is RedisBloom's struct:
 //

@@ -1,6 +1,7 @@
 package sketchtest
 
 import (
+	"bytes"
 	"encoding/binary"
 	"testing"
 
@@ -19,6 +20,9 @@ func FuzzLoad(f *testing.F, seeds *Keyspace, use func(t *testing.T, k *Keyspace)
 	}
 	f.Fuzz(func(t *testing.T, input []byte, version uint8) {
 		value, err := typ.Restore(nil, &rdb.Module{Version: int(version), Fields: decodeFields(input)}, nil)
+		if err != nil && typ.Check != nil {
+			value, err = bytes.Clone(input), typ.Check(input)
+		}
 		if err != nil {
 			return
 		}
@@ -28,7 +32,9 @@ func FuzzLoad(f *testing.F, seeds *Keyspace, use func(t *testing.T, k *Keyspace)
 		k := New(t, typ)
 		k.Values["k"], k.Piece = value, 61
 		use(t, k)
-		k.Reload("k", "copy")
+		if k.Reload("k", "copy"); typ.Check != nil && typ.Check(k.Values["k"]) != nil {
+			t.Fatal("the value became invalid:", typ.Check(k.Values["k"]))
+		}
 	})
 }
 
