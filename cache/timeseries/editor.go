@@ -39,26 +39,28 @@ func (e *editor) put(s Series, i int, found bool, sample Sample) {
 	} else {
 		e.insert(i, sample)
 	}
-	e.store(s)
+	switch {
+	case e.loadedBytes == 0:
+		e.storeTail(s)
+	case e.len() <= block.MaxSamples:
+		e.storeBlock(s, e.samples)
+	default:
+		half := e.len() / 2
+		if i == 0 || i == block.MaxSamples { // a gap is probably being filled in order, so keep the old block full
+			half = max(i, 1)
+		}
+		e.storeBlock(s, e.slice(0, half))
+		e.seal(s, e.slice(half, e.len()))
+	}
 }
 
-// store replaces the block or tail that seek has loaded.
-func (e *editor) store(s Series) {
-	if e.loadedBytes == 0 {
-		e.storeTail(s)
-		return
-	}
-	if e.len() == 0 || e.times[0] != e.block.First {
+// storeBlock replaces the block that seek has loaded, or removes it if there are no samples.
+func (e *editor) storeBlock(s Series, run samples) {
+	if run.len() == 0 || run.times[0] != e.block.First {
 		s.m.Delete(blockKey(e.block.First), nil)
 	}
-	head(s.m.EditLast()).countSealed(-e.block.Samples, -e.loadedBytes)
-	rest := e.samples
-	if n := rest.len(); n > block.MaxSamples {
-		e.seal(s, rest.slice(0, n/2))
-		rest = rest.slice(n/2, n)
-	}
-	if rest.len() > 0 {
-		e.seal(s, rest)
+	if head(s.m.EditLast()).countSealed(-e.block.Samples, -e.loadedBytes); run.len() > 0 {
+		e.seal(s, run)
 	}
 }
 
@@ -155,7 +157,7 @@ func (e *editor) removeRange(s Series, from, to int64) {
 	e.removeBlocks(s, from, to)
 	for _, edge := range [...]int64{from, to} {
 		if e.seek(s, edge); e.loadedBytes > 0 && e.cut(from, to) {
-			e.store(s)
+			e.storeBlock(s, e.samples)
 		}
 	}
 	if e.loadTail(s.head(), 0); !e.cut(from, to) {

@@ -18,11 +18,9 @@ func parseNatural(arg []byte) (int64, bool) {
 
 // parseLimit parses a decimal number or an infinity.
 func parseLimit(arg []byte) (float64, bool) {
-	if bytes.ContainsAny(arg, "xX_") {
-		return 0, false
-	}
-	v, err := strconv.ParseFloat(string(arg), 64)
-	return v, err == nil && isNumber(v)
+	v, ok := module.ParseFloat(arg)
+	hexadecimal := len(arg) > 2 && (module.Lower(arg[1]) == 'x' || module.Lower(arg[2]) == 'x')
+	return v, ok && !hexadecimal
 }
 
 // parseValue parses the value of a sample: a finite decimal number, or NaN.
