@@ -8,4 +8,5 @@ var dataTypes = []*dataType{
 	&countMinType,
 	&topKType,
 	&tDigestType,
+	&timeSeriesType,
 }
