@@ -9,4 +9,5 @@ var dataTypes = []*dataType{
 	&topKType,
 	&tDigestType,
 	&timeSeriesType,
+	&vectorSetType,
 }
