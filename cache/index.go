@@ -90,6 +90,7 @@ type indexes struct {
 	marked   []Key // keys changed by the current call; the text field holds their names
 	text     []byte
 	bytes    int
+	loading  bool // the marked keys come from a file or a snapshot
 
 	// unbuilt is where BuildIndexes resumes, counting through every shard of every index. All parts before it are
 	// built.
@@ -267,6 +268,13 @@ func (ix *indexes) catchUp() {
 	}
 }
 
+// catchUpAfterLoad is like catchUp, but puts off work for Space.TidyIndexes, so that loading stays fast.
+func (ix *indexes) catchUpAfterLoad() {
+	ix.loading = true
+	ix.catchUp()
+	ix.loading = false
+}
+
 // update indexes a key with all of its fields, even expired ones. Searches handle expiration, because they know the
 // current time.
 func (ix *indexes) update(k *Key) {
@@ -275,7 +283,11 @@ func (ix *indexes) update(k *Key) {
 		if x.def.Covers(k.Bytes) {
 			x.def.NoteUse()
 			p := x.part(ix.source.space.first(k).home(0, k).number)
-			p.Update(&ix.reader, k.Bytes)
+			if ix.loading {
+				p.Backfill(&ix.reader, k.Bytes)
+			} else {
+				p.Update(&ix.reader, k.Bytes)
+			}
 			ix.recount(p)
 		}
 	}
@@ -337,7 +349,7 @@ func (ix *indexes) build(x *storeIndex, home *shard, now Millis) (work int) {
 	p.position, _ = home.dict(0).scan(scan{from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
 		work += keyVisitWork
 		if it.kind() != KindString && x.def.Covers(key) {
-			work += p.Update(&ix.reader, key)
+			work += p.Backfill(&ix.reader, key)
 		}
 	})
 	ix.recount(p)

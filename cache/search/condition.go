@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cache/search/vector"
+	"duva/cache/vector"
 )
 
 // condition parses what follows an @: a field name, and a condition that is valid for the field's type.
@@ -201,10 +201,14 @@ func (p *parser) comparison(field int) *node {
 // vectorClause is a KNN or a VECTOR_RANGE.
 type vectorClause struct {
 	field  int
-	vector []float32
+	origin vector.Origin
+	vector []float32 // as the sketches need it: of unit length under COSINE
 	radius float32
 	effort int    // how many candidates the search considers (EF_RUNTIME)
 	name   string // name of the distance in the reply; may be empty for a range
+
+	// idle is the search from the previous index, if there is one. It has already prepared the vector.
+	idle *vector.Search
 }
 
 // decode sets the clause's vector from blob, using the vector type of field f.
@@ -212,6 +216,11 @@ func (c *vectorClause) decode(f *field, blob []byte) (err error) {
 	c.vector, err = f.vector.Decode(nil, blob)
 	if err != nil {
 		return Error(fmt.Sprintf("ERR the vector of the query does not suit the field %s: %v", quoted(f.name), err))
+	}
+	c.origin = f.vector.Metric.From(c.vector)
+	if f.vector.Metric == vector.Cosine {
+		c.vector = slices.Clone(c.vector)
+		vector.Normalize(c.vector)
 	}
 	return nil
 }

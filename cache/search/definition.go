@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"duva/cache/json/jsondoc"
-	"duva/cache/search/vector"
+	"duva/cache/vector"
 	"duva/resp"
 )
 
@@ -390,7 +390,7 @@ func (f *field) parseVector(a *arguments) {
 				a.fail("DISTANCE_METRIC must be COSINE, L2 or IP")
 			}
 		case "DIM":
-			f.vector.Dim = a.integer(option, 1, vector.MaxDim)
+			f.vector.Dim = a.integer(option, 1, maxDim)
 		case "M":
 			f.links = a.integer(option, 1, math.MaxInt32)
 		case "EF_CONSTRUCTION":
@@ -409,10 +409,6 @@ func (f *field) parseVector(a *arguments) {
 		a.fail("the vector field " + quoted(f.name) + " needs TYPE, DIM and DISTANCE_METRIC")
 	}
 }
-
-// inStore reports whether the field's vectors are kept in a vector.Store, which holds at most one per document. If the
-// field's path can match several vectors, they are kept in the record instead.
-func (f *field) inStore() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
 
 // foldsCase reports whether FT.SEARCH sorts the field's values in lower case. For FT.AGGREGATE, see the fold type.
 func (f *field) foldsCase() bool {

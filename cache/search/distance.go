@@ -3,47 +3,50 @@ package search
 import (
 	"slices"
 
-	"duva/cache/search/vector"
+	"duva/cache/vector"
 )
 
-// probe measures distances from the query vector of one clause.
+// probe remembers the last distance that a scan has measured for one clause. A document's distance is often needed
+// several times in a row: to test it, to sort it, and to return it.
 type probe struct {
-	*vector.Search
-
-	// If the field's vectors are kept in the records, Search runs on scratch, which is loaded with one vector at a
-	// time.
-	scratch    *vector.Store
-	components []float32
-}
-
-func (x *Index) newProbe(c *vectorClause) (p probe) {
-	store := x.vectors[c.field]
-	if store == nil {
-		store = vector.New(vector.Spec{Dim: len(c.vector), Metric: x.def.fields[c.field].vector.Metric})
-		p.scratch = store
-	}
-	p.Search = store.Search(vector.Query{Vector: c.vector})
-	return p
+	valid    bool
+	doc      uint32
+	changes  uint64 // Index.changes at the time
+	distance float32
+	found    bool // the document has a vector
 }
 
 // distance returns the distance between a clause's query vector and the document's nearest vector. ok is false if the
-// document has no vector within the clause's radius.
+// document has no vector within the clause's radius. It may make the document's key the open key.
 func (s *Search) distance(clause int, doc uint32) (distance float32, ok bool) {
-	c, p := s.q.vectors[clause], &s.scan.probes[clause]
-	if p.scratch == nil {
-		s.left -= visitWork + len(c.vector)/2
-		distance, ok = p.Distance(doc)
-		return distance, ok && distance <= c.radius
+	c, p, changes := s.q.vectors[clause], &s.scan.probes[clause], s.scan.index.changes
+	if !p.valid || p.doc != doc || p.changes != changes {
+		*p = probe{valid: true, doc: doc, changes: changes}
+		p.distance, p.found = s.measure(c, doc)
 	}
-	data, _ := nthField(s.scan.index.document(doc).record.fields(), c.field)
-	s.left -= visitWork + len(data)
-	spec := vector.Spec{Type: vector.Float32, Dim: len(c.vector)}
-	for blob := range slices.Chunk(data, 4*spec.Dim) {
-		p.components, _ = spec.Decode(p.components, blob) // validated when the document was indexed
-		p.scratch.Set(0, p.components)
-		if d, _ := p.Distance(0); d <= c.radius && (!ok || d < distance) {
-			distance, ok = d, true
+	return p.distance, p.found && p.distance <= c.radius
+}
+
+func (s *Search) measure(c *vectorClause, doc uint32) (distance float32, found bool) {
+	x, r := s.scan.index, s.scan.reader
+	f, rec := &x.def.fields[c.field], x.document(doc).record
+	data, _ := nthField(rec.fields(), c.field)
+	s.left -= visitWork + len(data)/8
+	r.components = slices.Grow(r.components[:0], f.vector.Dim)[:f.vector.Dim]
+	if len(data) > 0 && !f.copied() {
+		s.left -= lookupWork + f.vector.Dim/2
+		blob, ok := r.storedVector(rec.key(), f)
+		if !ok {
+			return 0, false
+		}
+		f.vector.Type.Decode(r.components, blob)
+		return c.origin.Distance(r.components), true
+	}
+	for ; len(data) > 0; data = data[4*f.vector.Dim:] {
+		vector.Float32.Decode(r.components, data)
+		if d := c.origin.Distance(r.components); !found || d < distance {
+			distance, found = d, true
 		}
 	}
-	return distance, ok
+	return distance, found
 }

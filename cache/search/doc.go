@@ -49,7 +49,8 @@
 // documents (its postings). A search counts the entries that each part of its query has in the trees, and takes its
 // candidates from the most selective part that every match must satisfy. If there is none, all documents are
 // candidates. Then it tests the whole query on the record of each candidate, so extra candidates only cost time. A KNN
-// query without a selective filter usually takes its candidates from a scan of the vectors, which may be approximate.
+// query or a VECTOR_RANGE without a selective filter takes its candidates from the sketches of package vector. The
+// exact distances of those candidates come from the hashes, so the index needs no copy of a large vector.
 //
 // Another tree holds the time at which each record becomes stale because the key or a field expires. A search first
 // updates those documents, so it never depends on the expiration cycle.

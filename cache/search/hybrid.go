@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"duva/cache/search/aggregate"
-	"duva/cache/search/vector"
+	"duva/cache/vector"
 )
 
 // FT.HYBRID runs a text search and a vector search, and fuses their best hits. The defaults and formulas come from

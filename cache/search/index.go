@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"duva/cache/search/vector"
+	"duva/cache/vector"
 )
 
 // Index holds the documents of one definition in one shard. A document is a key that has a matching prefix and type.
@@ -29,11 +29,12 @@ type Index struct {
 	keys     tree            // documents by key hash
 	timers   tree            // documents by document.timer
 	postings []tree          // by field
-	vectors  []*vector.Store // by field; nil unless field.inStore
+	vectors  []*vector.Index // by field; nil unless field.sketched
 
 	length      int // total length of all documents; see Definition.length
 	recordBytes int
 	large       bool    // some value was large enough to take more than about 30 µs to read
+	backfilling bool    // see Backfill
 	fetched     byte    // keeps the compiler from optimizing away the reads in prefetch
 	failure     failure // the last indexing failure, until its key changes
 
@@ -62,10 +63,10 @@ const (
 
 // NewIndex returns an empty index.
 func NewIndex(d *Definition) *Index {
-	x := &Index{def: d, postings: make([]tree, len(d.fields)), vectors: make([]*vector.Store, len(d.fields))}
+	x := &Index{def: d, postings: make([]tree, len(d.fields)), vectors: make([]*vector.Index, len(d.fields))}
 	for i := range d.fields {
-		if f := &d.fields[i]; f.inStore() {
-			x.vectors[i] = vector.New(f.vector)
+		if f := &d.fields[i]; f.sketched() {
+			x.vectors[i] = vector.NewIndex(f.vector)
 		}
 	}
 	return x
@@ -79,7 +80,7 @@ func (x *Index) Bytes() int {
 	for i := range x.postings {
 		n += int(unsafe.Sizeof(tree{})) + x.postings[i].bytes
 		if v := x.vectors[i]; v != nil {
-			n += int(v.Bytes())
+			n += v.Bytes()
 		}
 	}
 	if x.recent != nil {
@@ -100,7 +101,7 @@ func (x *Index) Share(key []byte, hash uint64) int {
 	for i, v := range x.vectors {
 		varying += x.postings[i].bytes
 		if v != nil {
-			fixed += int(v.Bytes())
+			fixed += v.Bytes()
 		}
 	}
 	return fixed/x.count + int(float64(varying)*float64(cap(x.document(doc).record))/float64(x.recordBytes))
@@ -229,15 +230,9 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 	newText := false
 	for i := range x.def.fields {
 		var old, data []byte
-		var present bool
 		old, _, before = cutField(before)
-		data, present, after = cutField(after)
+		data, _, after = cutField(after)
 		switch f := &x.def.fields[i]; {
-		case f.inStore() && present:
-			x.vectors[i].Set(doc, r.vectors[i])
-			work += 10 * f.vector.Dim
-		case f.inStore():
-			x.vectors[i].Delete(doc)
 		case f.typ == textField:
 			newText = newText || !bytes.Equal(old, data)
 		case f.typ != vectorField && !f.unindexed && !bytes.Equal(old, data):
@@ -249,10 +244,10 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 	if newText {
 		work += x.replaceTexts(r, doc, d.record.fields(), next.fields())
 	}
-	if !bytes.Equal(d.record, next) {
-		x.recordBytes -= cap(d.record)
+	if old := d.record; !bytes.Equal(old, next) {
 		d.record = slices.Clone(next)
-		x.recordBytes += cap(d.record)
+		x.recordBytes += cap(d.record) - cap(old)
+		work += x.replaceVectors(r, doc, old)
 	}
 	if d.timer != timer && d.timer != 0 {
 		x.timers.delete(entryOf(uint64(d.timer), doc))

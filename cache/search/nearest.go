@@ -2,70 +2,152 @@ package search
 
 import (
 	"bytes"
+	"math"
 
-	"duva/cache/search/vector"
+	"duva/cache/internal/prefetch"
+	"duva/cache/vector"
 )
 
-// nearest supplies the candidates for a KNN query by scanning all vectors.
+// nearest supplies candidates from the sketches of a vector field: the nearest ones for a KNN query, or all that may be
+// within a VECTOR_RANGE.
 type nearest struct {
-	search   *vector.Search
+	clause   int
+	search   *vector.Search // nil once it is done
 	capacity int
 
-	// keys remembers each document's key as of when the document was accepted. Keys break ties between equal distances,
+	// keys remembers each document's key as of when the document was measured. Keys break ties between equal distances,
 	// and that order must hold even if a document changes later.
 	keys map[uint32][]byte
 
-	matches []vector.Match // results of the finished scan that have not been visited yet
-	scanned bool
+	matches  []vector.Match // results of the finished search that have not been visited yet
+	expected [vector.Batch][]byte
 }
 
-func (s *Search) newNearest() *nearest {
-	x, c := s.scan.index, s.q.vectors[s.q.knn]
-	n := &nearest{capacity: s.hitCapacity(), keys: map[uint32][]byte{}}
-	keyOf := func(doc uint32) []byte {
-		if key, ok := n.keys[doc]; ok {
-			return key
-		}
-		return x.key(doc)
+// sketchedShare limits the share of an index's documents that a query with a sketched clause takes from the trees. If
+// they yield more, it is cheaper to scan the sketches and test only the nearest documents.
+const sketchedShare = 16
+
+// sketchedClause returns a vector clause whose sketches can supply all candidates of the query, or none.
+func (q *request) sketchedClause() int {
+	if q.knn != none && q.def.fields[q.vectors[q.knn].field].sketched() {
+		return q.knn
 	}
-	q := vector.Query{
-		Vector: c.vector, K: n.capacity, Radius: c.radius, Effort: c.effort,
-		Less: func(a, b uint32) bool { return bytes.Compare(keyOf(a), keyOf(b)) < 0 },
-		Accept: func(doc uint32) bool {
-			key, accepted := s.accepts(doc)
-			if accepted {
-				n.keys[doc] = key
+	return q.requiredRange(q.root)
+}
+
+// requiredRange returns the clause of a sketched VECTOR_RANGE that every match of n satisfies, or none.
+func (q *request) requiredRange(n *node) int {
+	switch {
+	case n.op == opNear && q.def.fields[q.vectors[n.clause].field].sketched():
+		return n.clause
+	case n.op == opAnd, n.op == opWeight:
+		for _, operand := range n.operands {
+			if clause := q.requiredRange(operand); clause != none {
+				return clause
 			}
-			return accepted
-		},
+		}
 	}
-	if last := s.last(); last != nil {
-		q.Radius = last.distance
+	return none
+}
+
+func (s *Search) newNearest(clause int) *nearest {
+	c := s.q.vectors[clause]
+	n := &nearest{clause: clause, search: c.idle}
+	if c.idle = nil; n.search == nil {
+		n.search = new(vector.Search)
 	}
-	n.search = x.vectors[c.field].Search(q)
+	q := vector.Query{Vector: c.vector, K: vector.All, Radius: c.radius, Mode: vector.Exact}
+	if clause == s.q.knn {
+		s.limitToNearest(n, &q)
+	} else {
+		q.Measure = func(docs []uint32, distances []float32) {
+			s.expect(n, docs)
+			for i, doc := range docs {
+				s.visit(doc)
+				distances[i] = excluded // visit has dealt with the document
+			}
+		}
+	}
+	n.search.Start(s.scan.index.vectors[c.field], q)
 	return n
 }
 
-// stepVectors is the work budget for one step of a scan, in vectors. It equals the size of a vector.Store's pages.
-const stepVectors = 256
+var excluded = float32(math.NaN())
+
+// limitToNearest completes the query for a KNN clause.
+func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
+	x, c := s.scan.index, s.q.vectors[n.clause]
+	n.capacity, n.keys = s.hitCapacity(), map[uint32][]byte{}
+	q.K = n.capacity
+	if last := s.last(); last != nil {
+		q.Radius = last.distance
+	}
+	if x.def.fields[c.field].vector.Approximate {
+		q.Mode, q.Effort = vector.Approximate, effort(c.effort, x.count)
+	}
+	q.Less = func(a, b uint32) bool { return bytes.Compare(n.keys[a], n.keys[b]) < 0 }
+	if s.q.root.op != opAll || s.readable != nil {
+		q.Accept = func(doc uint32) bool {
+			_, ok := s.accepts(doc)
+			return ok
+		}
+	}
+	q.Measure = func(docs []uint32, distances []float32) {
+		s.expect(n, docs)
+		for i, doc := range docs {
+			d, ok := s.distance(n.clause, doc)
+			if distances[i] = excluded; ok && d <= n.search.Limit() {
+				distances[i], n.keys[doc] = d, x.key(doc)
+			}
+		}
+	}
+}
+
+// effort converts EF_RUNTIME, which is usually 10, to vector.Query.Effort. A larger index needs more for the same
+// recall.
+func effort(efRuntime, documents int) int {
+	return min(max(efRuntime, 10), 1<<20) * max(15, documents/5000)
+}
+
+// expect prefetches what is needed to measure the distances of docs.
+func (s *Search) expect(n *nearest, docs []uint32) {
+	x := s.scan.index
+	for _, doc := range docs {
+		prefetch.Value(x.document(doc))
+	}
+	for _, doc := range docs {
+		prefetch.Value(&x.document(doc).record[0])
+	}
+	if x.def.fields[s.q.vectors[n.clause].field].copied() {
+		return
+	}
+	for i, doc := range docs {
+		n.expected[i] = x.key(doc)
+	}
+	s.scan.reader.Source.Expect(n.expected[:len(docs)])
+}
 
 func (s *Search) advanceNearest() {
-	n := s.scan.nearest
-	switch {
-	case !n.scanned:
-		components := stepVectors * len(s.q.vectors[s.q.knn].vector)
-		s.left -= stepVectors*termWork + components/2
-		if n.scanned = n.search.Step(components); !n.scanned {
-			return
-		}
-		if n.matches = n.search.Matches(); len(n.matches) == n.capacity {
-			last := n.matches[n.capacity-1]
-			s.limitTo(hit{key: n.keys[last.Doc], distance: last.Distance})
+	switch n := s.scan.nearest; {
+	case n.search != nil:
+		work := n.search.Step() // separately, because the callbacks change s.left too
+		if s.left -= termWork + work; n.search.Done() {
+			s.takeMatches(n)
 		}
 	case len(n.matches) > 0:
-		s.visit(n.matches[0].Doc)
+		s.visit(n.matches[0].ID)
 		n.matches = n.matches[1:]
 	default:
 		s.scan.nearest = nil
+	}
+}
+
+// takeMatches collects the result of n's search, and leaves the search for the next index.
+func (s *Search) takeMatches(n *nearest) {
+	n.matches = append(n.matches, n.search.Matches()...)
+	s.q.vectors[n.clause].idle, n.search = n.search, nil
+	if len(n.matches) > 0 && len(n.matches) == n.capacity {
+		last := n.matches[n.capacity-1]
+		s.limitTo(hit{key: n.keys[last.ID], distance: last.Distance})
 	}
 }

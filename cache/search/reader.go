@@ -55,7 +55,7 @@ type Reader struct {
 
 	data, tag, stem    []byte
 	digits             []byte    // the result of formatWhole
-	components         []float32 // a vector that Reader.ignores is checking
+	components         []float32 // a vector that is being checked or measured
 	oldWords, newWords []posting
 	oldKeys, newKeys   []uint64
 }
@@ -99,7 +99,7 @@ func (r *Reader) readFields(d *Definition, key []byte) error {
 		}
 		present, err := read(f, &r.vectors[i])
 		if errors.Is(err, errBadFallback) {
-			present, r.vectors[i] = false, r.vectors[i][:0]
+			present = false
 		} else if err != nil {
 			r.record = r.record[:head]
 			return fmt.Errorf("field %s: %w", quoted(f.name), err)
@@ -133,7 +133,11 @@ func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error)
 	case len(value) == 0 && f.typ != tagField && f.typ != textField: // client libraries write "" for no value
 		return false, nil
 	case f.typ == vectorField:
-		*v, err = f.vector.Decode(*v, value)
+		if *v, err = f.vector.Decode(*v, value); f.copied() {
+			r.data = appendComponents(r.data, *v)
+		} else {
+			r.data = appendChecksum(r.data, value)
+		}
 		return true, err
 	}
 	err = r.add(f, value)
@@ -223,8 +227,9 @@ func (r *Reader) addMatches(f *field, matches []jsondoc.Match, v *[]float32) (pr
 		switch {
 		case value.Kind() == jsondoc.Null:
 			continue
-		case f.inStore():
+		case f.sketched():
 			err = r.readJSONVector(f, value, v)
+			r.data = appendComponents(r.data, *v)
 			return len(*v) > 0, err
 		case f.typ == vectorField:
 			err = r.addJSONVector(f, value, v)
@@ -262,9 +267,7 @@ func (r *Reader) addJSONVector(f *field, value jsondoc.Value, v *[]float32) erro
 	}
 	*v = (*v)[:0]
 	err := r.readJSONVector(f, value, v)
-	for _, x := range *v {
-		r.data = binary.LittleEndian.AppendUint32(r.data, math.Float32bits(x))
-	}
+	r.data = appendComponents(r.data, *v)
 	return err
 }
 

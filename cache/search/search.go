@@ -183,20 +183,15 @@ func (s *Search) begin(x *Index) {
 	sc := &s.scan
 	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0],
 		next: noDoc, rows: sc.rows.emptied()}
-	for _, c := range s.q.vectors {
-		sc.probes = append(sc.probes, x.newProbe(c))
-	}
+	sc.probes = make([]probe, len(s.q.vectors))
 	sc.matched = append(sc.matched, make(bitset, len(x.used))...)
 	sc.hits = slices.Grow(sc.hits, 2*min(s.hitCapacity(), usualHits))
 	if last := s.last(); last != nil {
 		sc.bound, sc.bounded = *last, true
 	}
-	limit := x.count
-	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
-	if stored {
-		// If the trees yield more candidates than this, it is cheaper to scan the vectors and test only the nearest
-		// ones.
-		limit /= 4
+	limit, sketched := x.count, s.q.sketchedClause()
+	if sketched != none {
+		limit /= sketchedShare
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
@@ -204,8 +199,8 @@ func (s *Search) begin(x *Index) {
 	case s.q.knn != none && s.q.k == 0, s.countsAll():
 	case x.cover(&p, s.q.root, limit):
 		sc.spans = p.spans
-	case stored:
-		sc.nearest = s.newNearest()
+	case sketched != none:
+		sc.nearest = s.newNearest(sketched)
 	default:
 		sc.next = 0
 	}

@@ -13,7 +13,7 @@ import (
 	"duva/resp"
 )
 
-var embeddings = flag.String("embeddings", "", "the file that cache/search/vector/testdata/embed.py has written")
+var embeddings = flag.String("embeddings", "", "the file that cache/vector/testdata/embed.py has written")
 
 // BenchmarkNearest asks a server for the nearest ten of 100,000 real embeddings, for 200 others. ns/op is the time that one
 // client waits. The recall is the share of the results of FLAT that a search finds.

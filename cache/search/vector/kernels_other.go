@@ -1,5 +1,0 @@
-//go:build !amd64
-
-package vector
-
-func fastest() kernels { return portable }
