@@ -21,9 +21,9 @@ const (
 )
 
 const (
-	addsSample      = Brief | FollowsLinks | CreatesLinked
-	perRule         = "O(R) where R is the number of compaction rules"
-	perRange = "O(log(N) + M) where N is the number of samples and M the number in the range"
+	addsSample = Brief | FollowsLinks | CreatesLinked
+	perRule    = "O(R) where R is the number of compaction rules"
+	perRange   = "O(log(N) + M) where N is the number of samples and M the number in the range"
 )
 
 var timeSeriesCommands = []Command{

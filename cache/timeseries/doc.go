@@ -12,8 +12,8 @@
 //	3 + first timestamp     a sealed block of up to 256 samples: see package block
 //	module.HeadKey          head
 //
-//	head    | retention 8 | IGNORE's time 8 | IGNORE's value 8 | sealed samples 8 | sealed bytes 8 |
-//	        | chunk size 4 | tail samples 2 | duplicate policy 1 | flags 1 | tail |
+//	head    | tail samples 2 | duplicate policy 1 | flags 1 | chunk size 4 | newest sample 16 | retention 8 |
+//	        | IGNORE's time 8 | IGNORE's value 8 | sealed samples 8 | sealed bytes 8 | tail |
 //	tail    | timestamp 8 | value 8 | for each sample, and then zeros that later samples replace
 //	rule    | length of the destination 4 | aggregator 1 | duration 8 | alignment 8 | start of the open bucket 8 |
 //	        | accumulator 14 x 8 | destination |

@@ -96,29 +96,24 @@ func (e *editor) storeTail(s Series) {
 
 // headWith returns a copy of h that has another tail.
 func (e *editor) headWith(h head, tail samples) head {
-	size := tailAt + tailCapacity(tail.len())*sampleBytes
+	step, _ := slices.BinarySearch(tailCapacities, tail.len())
+	size := tailAt + tailCapacities[step]*sampleBytes
 	e.encoded = slices.Grow(e.encoded[:0], size)[:size]
 	rest := e.encoded[copy(e.encoded, h[:tailAt]):]
-	for i, t := range tail.times {
-		putInteger(rest, t)
-		putDouble(rest[8:], tail.values[i])
+	var last Sample
+	for i := range tail.times {
+		last = tail.at(i)
+		putSample(rest, last)
 		rest = rest[sampleBytes:]
 	}
 	clear(rest)
+	putSample(e.encoded[lastAt:], last)
 	head(e.encoded).setTailSamples(tail.len())
 	return e.encoded
 }
 
-// tailCapacity returns the number of samples for which a tail of n has room.
-func tailCapacity(n int) int {
-	step := 32
-	if n <= 16 {
-		step = 4
-	} else if n <= 64 {
-		step = 16
-	}
-	return min((n+step-1)/step*step, maxTail)
-}
+// tailCapacities lists the sizes of a tail. Small steps save memory in small series, and large ones save copying.
+var tailCapacities = []int{0, 4, 8, 12, 16, 32, 48, 80, 128, 192, maxTail}
 
 // removeBlocks removes the blocks that lie entirely within a range of timestamps.
 func (e *editor) removeBlocks(s Series, from, to int64) {

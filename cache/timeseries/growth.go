@@ -21,12 +21,8 @@ func AddGrowth(c *module.MapCall) int {
 
 // MAddGrowth is the estimate for TS.MADD.
 func MAddGrowth(c *module.MapCall) (bytes int) {
-	each := 0
 	for key := range (len(c.Args) - 1) / 3 {
-		if !repeatsKey(c.Args[1:], key) {
-			each = destinationGrowth(c.Find(key, Type))
-		}
-		bytes += each
+		bytes += destinationGrowth(c.Find(key, Type))
 	}
 	return bytes
 }

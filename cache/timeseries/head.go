@@ -26,16 +26,17 @@ type Options struct {
 type head []byte
 
 const (
-	retentionAt     = 0
-	ignoreTimeAt    = 8
-	ignoreValueAt   = 16
-	sealedSamplesAt = 24
-	sealedBytesAt   = 32
-	chunkBytesAt    = 40
-	tailSamplesAt   = 44
-	policyAt        = 46
-	flagsAt         = 47
-	tailAt          = 48
+	tailSamplesAt   = 0
+	policyAt        = 2
+	flagsAt         = 3
+	chunkBytesAt    = 4
+	lastAt          = 8 // a copy of the newest sample, so that an append need not wait for the end of the tail
+	retentionAt     = 24
+	ignoreTimeAt    = 32
+	ignoreValueAt   = 40
+	sealedSamplesAt = 48
+	sealedBytesAt   = 56
+	tailAt          = 64
 
 	sampleBytes = 16
 )
@@ -92,11 +93,12 @@ func (h head) countSealed(samples, bytes int) {
 }
 
 func (h head) last() (Sample, bool) {
-	n := h.tailSamples()
-	if n == 0 {
-		return Sample{}, false
-	}
-	return h.sample(n - 1), true
+	return Sample{integer(h[lastAt:]), double(h[lastAt+8:])}, h.tailSamples() > 0
+}
+
+func putSample(b []byte, s Sample) {
+	putDouble(b[8:], s.Value)
+	putInteger(b, s.Time)
 }
 
 // floor returns the oldest timestamp that retention does not hide.
@@ -115,27 +117,31 @@ func floorOf(last, retention int64) int64 {
 // search returns the position of the tail's first sample at or after t.
 func (h head) search(t int64) int {
 	n := h.tailSamples()
-	if n == 0 || t <= h.time(0) {
-		return 0
-	} else if t > h.time(n-1) {
+	if t > integer(h[lastAt:]) {
 		return n
+	} else if n == 0 || t <= h.time(0) {
+		return 0
 	}
 	return sort.Search(n, func(i int) bool { return h.time(i) >= t })
 }
 
 // put replaces the tail's sample at a position, or inserts one there if the tail has room for it.
 func (h head) put(i int, replace bool, s Sample) {
-	b := h[tailAt+i*sampleBytes:]
-	if n := h.tailSamples(); !replace {
+	b, n := h[tailAt+i*sampleBytes:], h.tailSamples()
+	if !replace {
 		copy(b[sampleBytes:], b[:(n-i)*sampleBytes])
-		h.setTailSamples(n + 1)
+		n++
+		h.setTailSamples(n)
 	}
-	putInteger(b, s.Time)
-	putDouble(b[8:], s.Value)
+	if putSample(b, s); i == n-1 {
+		putSample(h[lastAt:], s)
+	}
 }
 
 // covers reports whether a timestamp belongs in the tail, rather than in a sealed block.
-func (h head) covers(t int64) bool { return h.sealedSamples() == 0 || t >= h.time(0) }
+func (h head) covers(t int64) bool {
+	return t >= integer(h[lastAt:]) || h.sealedSamples() == 0 || t >= h.time(0)
+}
 
 // ignores reports whether IGNORE drops a sample that is not older than the last one. It applies only under PolicyLast.
 func (h head) ignores(s, last Sample) bool {

@@ -58,7 +58,13 @@ func check(m *types.Map, pause module.Pause) (err error) {
 	} else if c.sealed != h.sealedSamples() || c.hasRules != h.hasRules() {
 		return errEntry
 	}
-	c.loadTail(h, 0)
+	var newest [sampleBytes]byte
+	if c.loadTail(h, 0); c.len() > 0 {
+		putSample(newest[:], c.at(c.len()-1))
+	}
+	if newest != [sampleBytes]byte(h[lastAt:]) {
+		return errEntry
+	}
 	return c.order()
 }
 

@@ -1,7 +1,6 @@
 package timeseries
 
 import (
-	"bytes"
 	"cmp"
 
 	"duva/cache/module"
@@ -125,23 +124,14 @@ func MAdd(c *module.MapCall) {
 	}
 	c.Reply.Array(len(args) / 3)
 	w := writer{MapCall: c}
-	var v module.MapValue
-	var isSeries bool
 	for key := range len(args) / 3 {
-		if !repeatsKey(args, key) {
-			v, isSeries = c.Find(key, Type)
-		}
+		v, isSeries := c.Find(key, Type)
 		s, fault := parseSample(c, args[3*key+1:])
 		if !failed(c, fault) && !failed(c, faultIf(!isSeries || !v.Exists(), errNotSeries)) {
 			w.add(key, v, s, PolicyUnset, module.ModuleEvent, "ts.add")
 		}
 	}
 	w.finish()
-}
-
-// repeatsKey reports whether a sample of TS.MADD has the same key as the one before it.
-func repeatsKey(args [][]byte, sample int) bool {
-	return sample > 0 && bytes.Equal(args[3*sample], args[3*sample-3])
 }
 
 // IncrBy implements TS.INCRBY.
