@@ -63,6 +63,7 @@ func (st *store) newDict(sh *shard, db int) *dict {
 // detach deletes all items of a dict. The dict keeps its pages and its number until they are freed.
 func (st *store) detach(d *dict) {
 	d.dropOrder()
+	d.dropLabels()
 	d.home.dicts[d.db] = nil
 	d.shard, d.keys, d.expires, d.deadlines = nil, 0, 0, deadlineSum{}
 	st.cleared = append(st.cleared, cleared{dict: d})

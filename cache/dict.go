@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"duva/cache/internal/keyorder"
+	"duva/cache/timeseries/labelindex"
 )
 
 // dict is the hash table of one database in one shard. It uses extendible hashing.
@@ -35,6 +36,8 @@ type dict struct {
 	recentValues
 
 	order *keyorder.Index // for scans of scripts from a log; nil: there has been none
+
+	labels *labelindex.Index // of the time series; nil: none has labels or rules
 }
 
 // maxDepth limits the directory to 2^26 entries of 4 bytes. Only if 124 keys agree in 26 bits of a keyed hash would
@@ -193,6 +196,7 @@ func (d *dict) vacate(pn, i uint32) place {
 	}
 	if Kind(s.meta&metaKind) >= KindStream {
 		d.item(pn, i).count(-1)
+		d.item(pn, i).unlabel()
 	}
 	if hasUnused(p.control[i>>3&(groups-1)]) {
 		p.setControl(i, 0) // no search has continued past this group

@@ -23,6 +23,7 @@ type Draft struct {
 func NewDraft(l Layout) *Draft {
 	l.Owners = 1
 	d := &Draft{space: newUnsplit(l).All()}
+	d.space.draft = true
 	d.space.Watch((*draftWatcher)(d))
 	return d
 }
@@ -74,7 +75,11 @@ func (d *Draft) Run(c *Call, from *Space) (reply []byte, changed []Key, events [
 	d.space.SetTypeSettings(from.store(&c.Keys[0]).typeSettings)
 	r := resp.Reply{Proto: c.Reply.Proto}
 	trial := Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, Now: c.Now, Seed: c.Seed, Reply: &r, Client: c.Client, Verdict: Accepted}
-	d.space.Do(&trial)
+	if from.needsLinks(c) {
+		r.Error(errDraftLinks)
+	} else {
+		d.space.Do(&trial)
+	}
 	c.Empty = trial.Empty
 	return r.AppendTo(nil), d.changed, d.space.TakeEvents(nil), !d.foreign
 }

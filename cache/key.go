@@ -70,6 +70,7 @@ func renameKey(s *Space, c *Call, nx bool) {
 		s.event(c, from, EventGeneric, "rename_from")
 		s.event(c, to, EventGeneric, "rename_to")
 		s.overwrote(c, c.DB, to, old)
+		s.renameLinks(c, from, to)
 	}
 	if nx {
 		c.Reply.Int(1)

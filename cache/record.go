@@ -84,6 +84,23 @@ func (r *record) begin(s *Space, c *Call) (fault string) {
 	return ""
 }
 
+// include adds a linked key that the running call may change. It returns false if the key's origin cannot store the
+// value. The key's bytes must stay valid until the call ends.
+func (r *record) include(s *Space, c *Call, k *Key) bool {
+	if !r.active || !r.to.Records(k.Bytes) || r.find(k) != nil {
+		return true
+	}
+	if r.formOf(c, k) != 0 {
+		return false
+	}
+	deadline, exists := s.Deadline(k, c.Now)
+	if !exists {
+		deadline = -1
+	}
+	r.keys = append(r.keys, recordedKey{Key: *k, deadline: deadline, firm: s.IsFirm(k)})
+	return true
+}
+
 // formOf returns the form of a key's origin as far as it counts for a call.
 func (r *record) formOf(c *Call, k *Key) OriginForm {
 	forms, ok := r.to.(OriginForms)

@@ -71,6 +71,7 @@ type Keyspace struct {
 	layout Layout
 	stores []*store // by owner
 	shards []*shard // the first ones
+	links  linkFilter
 }
 
 // NewKeyspace returns an empty keyspace. It panics if the layout is invalid.
@@ -104,12 +105,14 @@ func newUnsplit(l Layout) *Keyspace {
 // Owned returns a view of the shards of one owner. Using the view for a key of another owner panics, for it is a
 // mistake in the program.
 func (k *Keyspace) Owned(owner int) *Space {
-	return &Space{layout: &k.layout, shards: k.stores[owner].firstShards(), stores: k.stores[owner : owner+1]}
+	return &Space{
+		layout: &k.layout, shards: k.stores[owner].firstShards(), stores: k.stores[owner : owner+1], links: &k.links,
+	}
 }
 
 // All returns a view of all shards, for callers that hold the tokens of several shard actors.
 func (k *Keyspace) All() *Space {
-	return &Space{layout: &k.layout, shards: k.shards, stores: k.stores}
+	return &Space{layout: &k.layout, shards: k.shards, stores: k.stores, links: &k.links}
 }
 
 // Space is a view of shards: those of one shard actor, or all. A caller must hold the token of each shard actor whose
@@ -120,9 +123,11 @@ type Space struct {
 	shards   []*shard // the first ones, which never change; nil: none of its slots is part of this view
 	shown    []bool   // by number, if a shard had split before Only: see shows
 	stores   []*store
+	links    *linkFilter
 	sweeping int  // index of the store where Due continues
 	hearing  bool // see Hear
 	hearHome bool // see HearHome
+	draft    bool // it belongs to a Draft, so links lead nowhere
 
 	halvings uint8 // of jobFrom and the other limits of jobs, on which no result may depend; only tests set it
 
@@ -133,7 +138,7 @@ type Space struct {
 // Only returns a view of those shards of s for which in returns true, and of their descendants, also future ones. It
 // passes in numbers below Layout.Numbers, present or not. The caller need not hold any owner.
 func (s *Space) Only(in func(shard int) bool) *Space {
-	v := &Space{layout: s.layout, shards: make([]*shard, len(s.shards)), stores: s.stores}
+	v := &Space{layout: s.layout, shards: make([]*shard, len(s.shards)), stores: s.stores, links: s.links}
 	numbers := max(s.layout.Numbers(), len(s.shown))
 	if numbers == len(s.shards) {
 		for i, sh := range s.shards {
@@ -260,6 +265,9 @@ func (s *Space) flush(db int) {
 func (s *Space) Clear() {
 	for _, st := range s.stores {
 		st.flush(func(*dict) bool { return true })
+	}
+	if len(s.stores) == s.layout.Owners {
+		s.links.clear()
 	}
 	s.emptied()
 }

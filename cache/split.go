@@ -208,6 +208,7 @@ func (it item) moveTo(to *dict) (work int) {
 		st.setFirm(it.pn, it.i, firm)
 	}
 	it.adopt()
+	it.relabel()
 	st.settle(it.pn)
 	return work + movedWork
 }

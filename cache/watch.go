@@ -15,6 +15,12 @@ type Watcher interface {
 	Swapped(a, b int)
 }
 
+// LinkWatcher is a Watcher that also learns of the linked keys that calls read: see module.Links.
+type LinkWatcher interface {
+	// ReadVia reports to the watcher of a linked key that a call marked Remembers has looked it up to answer for key.
+	ReadVia(client int64, key, linked []byte)
+}
+
 // Marks are options that the session sets on a call.
 type Marks uint8
 

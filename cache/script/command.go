@@ -243,6 +243,8 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (errText string) {
 	return e.perform(cmd, args)
 }
 
+const errLabelQuery = "ERR a label query needs all shards of the cluster, and a script runs on one: send the query by itself"
+
 // perform runs a command against the engine's space. Unlike do, it never diverts the command to a dry run (a scout or
 // trial).
 func (e *Engine) perform(cmd *cache.Command, args [][]byte) (errText string) {
@@ -256,6 +258,14 @@ func (e *Engine) perform(cmd *cache.Command, args [][]byte) (errText string) {
 		if option := e.deniedPatterns(cmd, args); option != "" {
 			e.reply.Error(cache.ErrorOfPatterns(option))
 			return ""
+		}
+	}
+	if cmd.Has(cache.QueriesLabels) {
+		if e.bounded {
+			return errLabelQuery
+		}
+		if e.guard.rights != nil {
+			cmd = cmd.LimitedTo(e.guard.rights.Readable(e.db, cmd, args))
 		}
 	}
 	c, errText := e.newCall(cmd, args)

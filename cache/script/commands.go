@@ -64,6 +64,9 @@ func (s *Script) Row(of *cache.Command, form Form) *cache.Command {
 		}
 	}
 	row.Undeclared = form == Shard
+	for _, cmd := range s.Commands {
+		row.Traits |= cmd.ScriptLinkTraits()
+	}
 	if form == All || form == Pure {
 		row.Scope = cache.ScopeAll
 	}

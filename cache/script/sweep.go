@@ -242,7 +242,7 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 		return e.strays(c)
 	case isScan(c.Cmd):
 		return e.tagged != nil && !e.inTaggedSlot(patternOf(c.Cmd, c.Args))
-	case c.Cmd.Has(cache.AllKeys), c.Cmd.Scope == cache.ScopePatterns:
+	case c.Cmd.Has(cache.AllKeys | cache.QueriesLabels), c.Cmd.Scope == cache.ScopePatterns:
 		return true
 	case e.sweep != nil && e.sweep.single != nil:
 		for i := range c.Keys {

@@ -98,7 +98,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	}
 	watches := r.Sender.Watches() > 0
 	// Touched only knows about applied writes. A write that is still in flight could change a watched key unnoticed.
-	if size > 0 && size+length > p.most || watches && (!p.settled() || p.besides(e) || e.changes(r.Sender)) {
+	if size > 0 && size+length > p.most || watches && (!p.settled() || p.besides(e) || e.changes(r.Sender, p.executor.space)) {
 		return size, true
 	}
 	if p.Hook != nil {
@@ -133,7 +133,7 @@ func (p *Pipeline) besides(e *proposal) bool {
 }
 
 // changes reports whether the entry's writes may change a key that client watches.
-func (e *proposal) changes(client Sender) bool {
+func (e *proposal) changes(client Sender, space *cache.Space) bool {
 	comparisons := 0
 	for r := e.parts.first; r != nil; r = r.next {
 		if r.Pops != nil {
@@ -145,6 +145,9 @@ func (e *proposal) changes(client Sender) bool {
 			}
 			comparisons += 1 + len(c.Keys)*client.Watches()
 			if len(c.Keys) == 0 || c.Cmd.Undeclared || c.Cmd.Scope == cache.ScopeAll || comparisons > maxComparisons {
+				return true
+			}
+			if c.Cmd.Has(cache.CreatesLinked) || c.Cmd.Has(cache.LinkTraits) && space.FollowsLinks(c) { // this entry may have other settings than space
 				return true
 			}
 			for i := range c.Keys {

@@ -94,7 +94,7 @@ func mustFinish(b *cache.Batch) bool { return b.Full == 0 && !b.Whole }
 func (a *shardActor) canBook(r *session.Round) bool {
 	n := a.node
 	switch {
-	case n.origins.Any():
+	case n.origins.Any(), n.roundFollowsLinks(r):
 		return false
 	case r.Repeatable():
 		return true

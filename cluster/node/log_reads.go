@@ -59,7 +59,11 @@ func (a *shardActor) readAtFollower(s *logState, r *request) bool {
 	// Keys cannot change during this turn, so the read takes effect at the lease check, however long it runs. We take
 	// its timestamp before the check. With a later one, a key whose TTL has since been extended could appear expired.
 	now, turn := s.Time(), r.ordered()
-	if keys := lease(s.Number); keys == nil || !turn.Unaffected(keys) || s.origins.MayReadStale(turn) {
+	keys := lease(s.Number)
+	if keys == nil || !turn.Unaffected(keys) || s.origins.MayReadStale(turn) {
+		return false
+	}
+	if a.space.ReadsLinked(r.batch, keys.Has) { // a write to a source also changes its destinations, and vice versa
 		return false
 	}
 	s.Read(turn, now)

@@ -178,7 +178,7 @@ type multiKeyPlan struct {
 	places  [][]int // for each part, the indexes of its keys in the original command
 	done    int
 
-	values []resp.Value // the reply to MGET
+	values []resp.Value // the reply to MGET or TS.MADD
 	result resp.Value   // the reply to any other command
 	counts bool         // an integer reply is a key count, so the parts are summed
 }
@@ -190,10 +190,15 @@ func newMultiKeyPlan(layout *cache.Layout, cmd *cache.Command, args [][]byte) *m
 		all[place] = place
 	}
 	s := &multiKeyPlan{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: countsKeys(cmd)}
-	if cmd.Has(cache.GetsStrings) {
+	if repliesPerKey(cmd) {
 		s.values = make([]resp.Value, keys)
 	}
 	return s
+}
+
+// repliesPerKey reports whether the reply to a Separable command is an array with one element for each key.
+func repliesPerKey(cmd *cache.Command) bool {
+	return cmd.Has(cache.GetsStrings) || cmd.Name == "ts.madd"
 }
 
 // countsKeys reports whether an integer in the reply to a Separable command is a number of keys.

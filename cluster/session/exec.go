@@ -170,6 +170,12 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		}
 	case cache.ScopePatterns:
 		row, fault = s.open(c.DB, q.cmd, q.args, r.routes)
+	case cache.ScopeAll:
+		if q.cmd.Has(cache.QueriesLabels) {
+			if row, c.Args = s.labelRow(c.DB, q.cmd, q.args); s.sharded(r.routes) {
+				fault = errLabelsQueued
+			}
+		}
 	}
 	if fault != "" {
 		row = denied(q.cmd, fault)

@@ -152,6 +152,9 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 	case s.refusesSearch(r.routes, cmd) != "":
 		s.refuse(r, cmd, s.refusesSearch(r.routes, cmd))
 		return
+	case cmd.Has(cache.QueriesLabels) && s.sharded(r.routes):
+		s.refuse(r, cmd, errLabelsQueued)
+		return
 	case flags&cache.DenyOOM != 0 && s.shared.full():
 		s.refuse(r, cmd, cache.ErrMemory)
 		return
@@ -196,7 +199,8 @@ const (
 // locate notes the slot of a command's keys. redirect has refused commands with keys of several slots, unless the
 // cluster is replicated. It may be sharded by the time of EXEC.
 func (t *transaction) locate(layout *cache.Layout, cmd *cache.Command, args [][]byte, replicated bool) {
-	if replicated && (cmd.Has(cache.AllKeys) || cmd.Group == searchGroup || spansSlots(layout, cmd, args)) {
+	readsAll := cmd.Has(cache.AllKeys|cache.QueriesLabels) || cmd.Group == searchGroup
+	if replicated && (readsAll || spansSlots(layout, cmd, args)) {
 		t.slot = manySlots
 	}
 	if n, _ := cmd.CountKeys(args); n == 0 {

@@ -29,6 +29,9 @@ type Single struct {
 	trial Round // in which sharedRow prepares a script
 }
 
+// Keys returns the keys of the command.
+func (a *Single) Keys() []cache.Key { return a.keys }
+
 // Plain reports whether a command of the session may join a shared round. Only rounds of the session itself change the answer.
 func (s *Session) Plain() bool {
 	return s.inside && !s.closing && s.held == nil && s.readmitted == nil && s.multi == nil && s.tracking == 0 &&

@@ -25,8 +25,11 @@ func parseFilter(arg []byte) (f filter, ok bool) {
 	f.name, f.negated = bytes.CutSuffix(name, []byte("!"))
 	list, isList := bytes.CutPrefix(value, []byte("("))
 	switch {
-	case !ok || len(f.name) == 0:
+	case !ok:
 		return f, false
+	case len(f.name) == 0: // as in Redis, =a means a=
+		f.name, f.anyValue, f.negated = value, true, !f.negated
+		return f, len(value) > 0
 	case len(value) == 0:
 		f.anyValue, f.negated = true, !f.negated
 	case !isList:

@@ -18,9 +18,12 @@ func NoteKeys(data []byte, to *pendingkeys.Keys) {
 	}
 }
 
-// noteNamedKeys adds the keys in the entry's arguments, and reports whether those are the only keys that it can change.
+// noteNamedKeys adds the keys in the entry's arguments, and reports whether those are the only keys that it can change,
+// apart from keys that are already linked to them: see cache.Space.ReadsLinked.
 func noteNamedKeys(data []byte, to *pendingkeys.Keys) (complete bool) {
 	args, confined := make([][]byte, 0, 32), false
+	types := HeaderOf(data).Types
+	createsLinked := types != nil && len(types.Series.Compactions) > 0
 	for rest, _ := cutUsualHeader(data); len(rest) > 0; {
 		var ok bool
 		if args, rest, ok = resp.CutCommand(args[:0], rest); !ok {
@@ -33,6 +36,8 @@ func noteNamedKeys(data []byte, to *pendingkeys.Keys) (complete bool) {
 			confined = len(args[1]) == timingValue && parseTiming(args[1]).Confined
 		case changesNoKey(cmd):
 		case cmd.Scope == cache.ScopeScript && !confined, cmd.Scope == cache.ScopeAll:
+			return false
+		case createsLinked && (cmd.Scope == cache.ScopeScript || cmd.Has(cache.CreatesLinked)):
 			return false
 		default:
 			keys, _ := cmd.CountKeys(args)

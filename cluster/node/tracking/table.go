@@ -17,6 +17,8 @@ type Table struct {
 	items int            // sum of all len(entry.ids)
 	named int            // sum of all len(entry.key)
 
+	dependents map[string][]string // for a linked key, the keys whose copies depend on it; see ReadVia
+
 	notices []notice
 	text    []byte // the keys of notices, one after another
 }
@@ -46,7 +48,9 @@ func (t *Table) reads(id int64) bool {
 }
 
 // Forget removes all keys. The node calls it when no client uses tracking any more.
-func (t *Table) Forget() { t.keys, t.index, t.items, t.named = nil, map[string]int{}, 0, 0 }
+func (t *Table) Forget() {
+	t.keys, t.index, t.items, t.named, t.dependents = nil, map[string]int{}, 0, 0, nil
+}
 
 // Read notes that a client has read a key, and may keep a copy of its value, or the fact that it does not
 // exist.
@@ -74,6 +78,34 @@ func (t *Table) Read(client int64, key []byte) {
 	}
 }
 
+// ReadVia notes that a client's copy of a key depends on a linked key of this table, as the result of TS.GET LATEST
+// depends on the source of a compaction rule. The client does not know the linked key, so a change to it invalidates the
+// other one, which may belong to another table.
+func (t *Table) ReadVia(client int64, key, linked []byte) {
+	if !t.reads(client) {
+		return
+	}
+	t.Read(client, key)
+	if keys := t.dependents[string(linked)]; !slices.Contains(keys, string(key)) {
+		if t.dependents == nil {
+			t.dependents = map[string][]string{}
+		}
+		t.dependents[string(linked)] = append(keys, string(key))
+		t.named += keyBytes + len(linked) + len(key)
+	}
+}
+
+// changedLinked invalidates the keys that ReadVia has noted for a linked key.
+func (t *Table) changedLinked(by int64, linked []byte) {
+	for _, key := range t.dependents[string(linked)] {
+		if i, known := t.index[key]; known {
+			t.invalidate(i, by, []byte(key), -1)
+		}
+		t.named -= keyBytes + len(linked) + len(key)
+	}
+	delete(t.dependents, string(linked))
+}
+
 // prune removes the clients from an entry that do not use tracking any more.
 func (t *Table) prune(e *entry) {
 	before := len(e.ids)
@@ -97,6 +129,9 @@ func (t *Table) Changed(by int64, key []byte) {
 	t.clients.below(key, func(id int64) { at = t.notify(id, by, key, at) })
 	if i, known := t.index[string(key)]; known {
 		t.invalidate(i, by, key, at)
+	}
+	if len(t.dependents) > 0 {
+		t.changedLinked(by, key)
 	}
 }
 

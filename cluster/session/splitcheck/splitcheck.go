@@ -26,6 +26,7 @@ const (
 	Events
 	Feed
 	Moved
+	Rules
 )
 
 var phrases = [...]string{
@@ -40,6 +41,7 @@ var phrases = [...]string{
 	Events:      "keyspace events",
 	Feed:        "replicas that follow with PSYNC",
 	Moved:       "nodes with the setting redirect moved, which would send MOVED",
+	Rules:       "compaction rules between time series of different slots",
 }
 
 // String returns a noun phrase for the operator.

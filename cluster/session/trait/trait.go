@@ -47,7 +47,7 @@ const (
 // command reference prints it, and package clustertest uses it to compare each command before and after a split.
 func Reach(row *cache.Command) cache.Traits {
 	switch {
-	case row.Has(cache.AllKeys | AllShards):
+	case row.Has(cache.AllKeys | cache.QueriesLabels | AllShards):
 		return AllShards
 	case row.Has(AllNodes):
 		return AllNodes
