@@ -33,7 +33,7 @@ const (
 var RestoreParts = Command{
 	Name: "restore-parts", Syntax: "key parts:key count:integer", Level: 4,
 	Flags: Write | Admin | NoScript, Categories: CategoryKeyspace | CategoryDangerous,
-	KeyAccess: "RW update|RW access delete", Run: runRestoreParts,
+	KeyAccess: "RW update|RW access delete", Run: runRestoreParts, Traits: FollowsLinks | AddsLinks,
 	Group: "generic", Since: "7.4.0", Complexity: "O(N) where N is the length of the value",
 	Summary: "Writes a value that is too long for one command, from the parts that an import or a restore has put into a hash",
 }

@@ -36,6 +36,7 @@ type mapCall struct {
 	call module.MapCall
 
 	found, linked mapValue  // from Find and valueOf
+	linkedKey     Key       // see Linked
 	open          *mapValue // between Write and Close
 	opened        opened
 	isDraft       bool // opened is a draft

@@ -1,11 +1,15 @@
 package cache
 
-import "duva/cache/timeseries"
+import (
+	"slices"
+
+	"duva/cache/timeseries"
+)
 
 // timeSeriesType defines time series. The Since field of a command is the version of RedisTimeSeries that introduced it.
 var timeSeriesType = dataType{
 	maps: timeseries.Type, noun: "a time series", level: 13, group: "timeseries", category: "timeseries", module: "timeseries",
-	commands: timeSeriesCommands,
+	commands: slices.Concat(timeSeriesCommands, labelCommands),
 }
 
 // Parts of the commands' syntax.

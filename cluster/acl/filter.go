@@ -11,6 +11,11 @@ import (
 // FT.SEARCH that find their own keys. Write commands need write permission for the key, and all others need read
 // permission. KeyFilter returns nil if a selector that allows the command has the allkeys rule.
 func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) bool {
+	return u.KeyFilterIn(0, cmd, args)
+}
+
+// KeyFilterIn is like KeyFilter, for any database.
+func (u *User) KeyFilterIn(db int, cmd *cache.Command, args [][]byte) func(key []byte) bool {
 	needs := reads
 	if cmd.Flags&cache.Write != 0 {
 		needs = writes
@@ -18,7 +23,7 @@ func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) boo
 	var selectors []*selector
 	for i := range u.selectors {
 		switch s := &u.selectors[i]; {
-		case s.check(u.catalog, 0, cmd, args).Reason != Allowed:
+		case s.check(u.catalog, db, cmd, args).Reason != Allowed:
 		case s.allKeys:
 			return nil
 		default:
