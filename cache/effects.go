@@ -3,7 +3,6 @@ package cache
 import (
 	"bytes"
 
-	"duva/cache/json"
 	"duva/cache/replicacmd"
 	"duva/persist/rdb"
 )
@@ -27,8 +26,8 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 		form = replicacmd.Values
 	case form == replicacmd.Described, e.Mark() != began:
 		form = replicacmd.Described
-	// The call changed keys despite its error: it did only part of its work, or its reply was too long.
-	case c.Reply.Failed(c.From, c.To):
+	// A call that changed keys despite its error did only part of its work, or its reply was too long.
+	case c.Reply.Failed(c.From, c.To), s.copiesModule(c, &e.changes[first]):
 		form = replicacmd.Values
 	}
 	written := s.writeAs(form, c, e, &e.changes[first].Key)
@@ -58,14 +57,8 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 		}
 		e.Command(c.Args)
 	case replicacmd.Itself:
-		if c.Cmd.Flags&Module != 0 {
-			e.Sink.UseModules()
-		}
-		if c.Cmd.Group == "json" && json.DiffersInRedis(c.Cmd.Name, c.Args) {
-			return false
-		}
-		if c.Cmd.differs != nil && c.Cmd.differs(c.Args) {
-			return false
+		if c.Cmd.dataType != nil {
+			return s.writeOfType(c, e)
 		}
 		e.Command(c.Args)
 	case replicacmd.Deadline:
@@ -135,7 +128,7 @@ func (e *collector) writeValue(key []byte, it item) {
 func (e *collector) writePayload(key []byte, it item) {
 	payload := it.payload(new(rdb.Encoder))
 	switch {
-	case holdsModule(payload):
+	case typeOfPayload(payload) != nil:
 		e.Sink.UseModules()
 	case rdb.PayloadVersion(payload) == rdb.VersionExtended && !e.Sink.UseExtendedStreams():
 		e.Begin("DEL", 1).Bytes(key)
@@ -237,6 +230,7 @@ type collector struct {
 	// The remaining fields describe the running call.
 	changes []change
 	revived bool      // the call replaced an expired item, which a replica would have modified instead
+	created bool      // see Space.createsValue
 	reply   [256]byte // scratch memory
 }
 
@@ -338,7 +332,7 @@ func (s *Space) runCollected(c *Call) {
 	e.depth++
 	e.DB = c.DB
 	began := e.Mark()
-	c.collected = true
+	e.created, c.collected = s.createsValue(c), true
 	s.run(c)
 	c.collected = false
 	if c.Job == nil {

@@ -16,6 +16,8 @@
 // One stream serves both Redis and Valkey, so it uses commands that they have in common wherever possible. The Sink is
 // told about the exceptions. A hash with field TTLs is never sent with RESTORE, because their payload formats differ.
 //
-// Module commands, such as JSON.SET, are sent unchanged. Any other write command that doesn't specify a Form is sent as
-// the values of its keys. That works for any command, so a new one only needs a Form if its values can be large.
+// The commands of arrays and modules, such as JSON.SET, are sent unchanged unless they depend on the clock or on
+// settings. The replica draws its own random numbers for Top-K, as it would for a Redis master. Any other write command
+// that doesn't specify a Form is sent as the values of its keys. That works for any command, so a new one only needs a
+// Form if its values can be large.
 package replicacmd

@@ -13,7 +13,7 @@ type Sink interface {
 	Append(commands []byte)
 	// UseDatabase records that a command uses database db.
 	UseDatabase(db int)
-	// UseModules records that the next commands write a value for which Redis needs a module.
+	// UseModules records that the next commands write an array, or a value for which Redis needs a module.
 	UseModules()
 	// UseExtendedStreams records a stream write that needs Redis 8.8, such as XNACK or XADD IDMP, and reports whether
 	// it may be sent to the replicas.

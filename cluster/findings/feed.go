@@ -35,8 +35,8 @@ var feedFailureRule = rule{id: "replica-cannot-follow", severity: Warning,
 	when: "in the last minute, a Redis or Valkey replica failed to complete its full sync or could not keep up with " +
 		"writes",
 	advice: "Check the replica's log. Redis must be 7.0 or later (7.4 if hash fields have TTLs, 8.8 if you have used " +
-		"XNACK or XADD IDMP). It needs the modules for your JSON documents and Bloom filters, and as many databases " +
-		"as this server. If it is too slow, raise client-output-buffer-limit for replicas.",
+		"arrays, XNACK or XADD IDMP). It needs the modules for your other data types, and as many databases as this " +
+		"server. If it is too slow, raise client-output-buffer-limit for replicas.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed != nil && f.Feed.Failed != "" {
 			found(f.Feed.Failed, "Replica "+f.Feed.Failed+" cannot replicate from this server: "+f.Feed.Cause+".")

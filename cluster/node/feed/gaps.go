@@ -31,8 +31,8 @@ var risks = [features]struct {
 	ServerAPI: {true, false, Gap{"functions",
 		"The replicas were sent a function library that uses the name server, which Redis cannot load."}},
 	modules: {true, true, Gap{"modules",
-		"The replicas were sent writes to JSON documents or Bloom filters. A server without these modules has " +
-			"skipped them, along with the other writes in the same transactions and scripts."}},
+		"The replicas were sent writes to arrays, or to module types such as JSON documents and time series. A server " +
+			"without these types has skipped them, along with the other writes in the same transactions and scripts."}},
 	extendedStreams: {true, true, Gap{"streams",
 		"Valkey or an older Redis is replicating from this server, so the replicas were not sent the state of XNACK, " +
 			"XCFGSET and XADD IDMP. They are also missing streams with such state that were created by RESTORE or " +
@@ -73,7 +73,7 @@ func (f *Feed) ForgetKeys() {
 	f.Forget(modules, extendedStreams, highDatabases, fieldTTLs, recentCommands)
 }
 
-// UseModules records a write to a JSON document or a Bloom filter.
+// UseModules records a write to an array or a module type.
 func (f *Feed) UseModules() { f.Use(modules) }
 
 // UseDatabase records a write to database db.
