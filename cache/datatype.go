@@ -114,6 +114,17 @@ func DataTypeNamed(name string) (DataType, bool) {
 	return DataType{Name: name, Noun: t.noun, Level: t.level}, true
 }
 
+// MapTypeName returns the name of a map's type, given its last element in a dump. It returns "" if that is unknown.
+func MapTypeName(last *rdb.Element) string {
+	_, tag := last.MapKey()
+	for _, t := range mapTypes {
+		if t != nil && len(tag) > 0 && tag[0] == byte(t.Number) {
+			return t.Name
+		}
+	}
+	return ""
+}
+
 // typeOfPayload returns the type of the value in a DUMP payload, or nil if it is not one of dataTypes.
 func typeOfPayload(payload []byte) *dataType { return typesByName[rdb.PayloadTypeName(payload)] }
 
@@ -170,6 +181,16 @@ var categoryNames = func() []string {
 	}
 	return append(names, searchModule)
 }()
+
+// CategoryLevel returns the feature level from which ACL rules may name a category.
+func CategoryLevel(name string) int {
+	for _, t := range dataTypes {
+		if t.category == name && !slices.Contains(coreCategoryNames[:], name) {
+			return t.level
+		}
+	}
+	return 0
+}
 
 // categoryOfGroup returns the ACL category of a group of commands, or 0.
 func categoryOfGroup(group string) Categories {
