@@ -95,7 +95,7 @@ const sentinelAdvice = "Duva does not run as a separate Sentinel; start the node
 	"sentinel-port instead"
 
 // builtInModule matches the file names of the Redis and Valkey modules whose features Duva has built in.
-var builtInModule = regexp.MustCompile(`(?i)json|search|bloom`)
+var builtInModule = regexp.MustCompile(`(?i)json|search|bloom|timeseries|vset|vectorset`)
 
 // missingModule describes the features that are lost by ignoring a loadmodule line. It returns "" for any other line,
 // and for a module whose features Duva has built in. It omits the module's arguments, which may include a password.
@@ -104,12 +104,8 @@ func missingModule(a assignment) string {
 	if !isLoadModule(a) || len(words) == 0 {
 		return ""
 	}
-	switch file := filepath.Base(words[0]); {
-	case builtInModule.MatchString(file):
-		return ""
-	case strings.Contains(strings.ToLower(file), "timeseries"):
-		return "time series"
-	default:
+	if file := filepath.Base(words[0]); !builtInModule.MatchString(file) {
 		return "the commands and data types of " + file
 	}
+	return ""
 }

@@ -75,7 +75,6 @@ func TestCheckWarnsOfCommonMistakes(t *testing.T) {
 		"--replicated --join $PEERS,$B,$C":                     "is this node's cluster port",
 		"--replicaof 192.0.2.1 6379":                           "Duva cannot be a replica of Redis",
 		"--replicated --slaveof 192.0.2.1 6379":                "Duva cannot be a replica of Redis",
-		"--loadmodule /opt/redistimeseries.so s3cret":          "time series will not work",
 		"--loadmodule /opt/libcell.so s3cret":                  "the commands and data types of libcell.so will not work",
 		"--tls-cert-file a.pem --tls-key-file a.key":           "clients connect without TLS",
 		"--requirepass=":                                       "no password, because --requirepass is empty",

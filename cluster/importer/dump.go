@@ -34,10 +34,16 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 func CheckLosses(in io.Reader, size int64, to Target, visit func(db int, key []byte) error,
 	lose func(*rdb.Loss) error) (keys int64, left []string, err error) {
 	r := NewReader(in, size)
+	defer r.Close()
 	for {
 		e, err := r.Next()
 		if err != nil {
 			return keys, left, err
+		}
+		if e.Kind == rdb.KindItem {
+			if e.Loss = to.lossOfItem(&e); e.Loss != nil {
+				e.Kind = rdb.KindLoss
+			}
 		}
 		switch e.Kind {
 		case rdb.KindItem:
@@ -49,6 +55,9 @@ func CheckLosses(in io.Reader, size int64, to Target, visit func(db int, key []b
 				return keys, left, fmt.Errorf("offset %d: key %.64q: %w", e.Offset, e.Key, err)
 			}
 			if err := visit(e.DB, e.Key); err != nil {
+				return keys, left, err
+			}
+			if err := to.checkMap(r, &e, lose); err != nil {
 				return keys, left, err
 			}
 		case rdb.KindLoss:
@@ -96,6 +105,7 @@ type Dump struct {
 	held     bool       // next has been read, and belongs to the next command
 	next     rdb.Element
 	live     bool       // the indexes of Redis come from the source, and not from the dump
+	level    int        // of the target
 	queued   [][][]byte // the commands for indexes that come next
 
 	text []byte   // the arguments of the present command, one after the other
@@ -108,10 +118,12 @@ func NewDump(in io.Reader, size int64, replace bool) *Dump {
 	return &Dump{in: NewReader(in, size), replace: replace}
 }
 
+var payloadOptions = rdb.Options{Modules: cache.LoadsModule, Maps: cache.MapLoader}
+
 // NewCopy returns a Dump of one key, whose value is a DUMP payload. deadline is its Unix time in milliseconds, or 0. The value
 // replaces that of a key that exists already. If the value is damaged or not supported, the error comes before any command.
 func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
-	trial, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{Modules: cache.LoadsModule})
+	trial, err := rdb.NewPayloadReader(payload, mostValue, payloadOptions)
 	for err == nil {
 		var e rdb.Event
 		if e, err = trial.Next(); err == nil {
@@ -121,13 +133,13 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 	if err != io.EOF {
 		return nil, err
 	}
-	in, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{Modules: cache.LoadsModule})
+	in, err := rdb.NewPayloadReader(payload, mostValue, payloadOptions)
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
 }
 
 // For makes the Dump skip the keys that the origins of a target own or that it leaves out, and returns it.
 func (d *Dump) For(to Target) *Dump {
-	d.origins, d.Losses, d.live = to.Origins, &Losses{Skip: to.SkipUnknown}, to.Live
+	d.origins, d.Losses, d.live, d.level = to.Origins, &Losses{Skip: to.SkipUnknown}, to.Live, to.Level
 	return d
 }
 
@@ -189,6 +201,13 @@ func (d *Dump) take() (args [][]byte, err error) {
 		return nil, err
 	case e.Kind != rdb.KindItem, d.origins.Owns(e.DB, e.Key):
 		return nil, nil
+	}
+	if loss := (Target{Level: d.level}).lossOfItem(e); loss != nil {
+		return nil, d.Losses.Add(loss)
+	}
+	switch {
+	case e.Type.Shape() == rdb.Map: // only RESTORE keeps compaction rules, and a vector's exact bits
+		return d.whole(d.in, false)
 	case isBinaryJSON(e.Module):
 		return d.begin("JSON.GET"), fmt.Errorf("key %.64q: %w", e.Key, ErrBinaryJSON)
 	case e.Module != nil:

@@ -131,14 +131,14 @@ func show(jobs []Job) (all []string) {
 func TestPlanOfAServerAlone(t *testing.T) {
 	p := NewPlan(commands, alone)
 	var jobs []Job
-	for _, line := range []string{"SELECT 2", "MULTI", "SET a 1", "RENAME a b", "EXEC", "PING", "SELECT 0", "FLUSHALL", "XADD c 1-1 a b", "TS.ADD s * 1", "FUNCTION LOAD x", "SHUTDOWN NOW", "PUBLISH ch m"} {
+	for _, line := range []string{"SELECT 2", "MULTI", "SET a 1", "RENAME a b", "EXEC", "PING", "SELECT 0", "FLUSHALL", "XADD c 1-1 a b", "GRAPH.QUERY g x", "FUNCTION LOAD x", "SHUTDOWN NOW", "PUBLISH ch m"} {
 		var err error
 		jobs, err = p.Add(words(line), jobs)
 		require.NoError(t, err, line)
 	}
 	assert.Equal(t, []string{"2 SET a 1", "2 RENAME a b", "0 FLUSHALL", "0 XADD c 1-1 a b", "0 FUNCTION LOAD x", "0 PUBLISH ch m"}, show(jobs))
 	assert.Empty(t, p.Aside())
-	assert.Equal(t, "shutdown 1, ts.add 1", p.Left())
+	assert.Equal(t, "graph.query 1, shutdown 1", p.Left())
 	_, err := p.Add(words("SELECT 16"), nil)
 	require.NoError(t, err)
 	_, err = p.Add(words("SET a 1"), nil)

@@ -3,7 +3,6 @@ package importer
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"duva/cache"
 	"duva/persist/rdb"
@@ -62,28 +61,8 @@ func (l *Losses) mayMove(db int, args [][]byte) bool {
 func NewReader(in io.Reader, size int64) *rdb.Reader { return rdb.NewReader(in, readerOptions(size)) }
 
 func readerOptions(size int64) rdb.Options {
-	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true,
+	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Maps: cache.MapLoader, Losses: true,
 		Decoder: new(cache.StoredDecoder)}
-}
-
-// unsupportedWrites maps write commands to the unsupported Redis type that they operate on. A command name is looked up
-// by its part before the dot.
-var unsupportedWrites = map[string]string{
-	"arset": "an array", "armset": "an array", "arinsert": "an array", "arring": "an array", "arseek": "an array",
-	"ardel": "an array", "ardelrange": "an array",
-	"vadd": "a vector set", "vrem": "a vector set", "vsetattr": "a vector set",
-	"ts": "a time series", "cf": "a cuckoo filter", "cms": "a count-min sketch", "topk": "a top-k list",
-	"tdigest": "a t-digest",
-}
-
-// lossOf returns the loss if a command writes an unsupported type, or nil. name must be lowercase.
-func lossOf(db int, name string, args [][]byte) *rdb.Loss {
-	family, _, _ := strings.Cut(name, ".")
-	what := unsupportedWrites[family]
-	if what == "" || len(args) < 2 {
-		return nil
-	}
-	return &rdb.Loss{DB: db, Key: string(args[1]), What: what}
 }
 
 // UnknownValue returns the loss for a key whose type this server cannot identify.
@@ -100,10 +79,10 @@ func (r *Replay) lose(loss *rdb.Loss, args [][]byte) error {
 	return r.run(loss.DB, command("DEL", []byte(loss.Key)))
 }
 
-// lossBy returns the loss if a command writes an unsupported type or moves a skipped value, or nil.
-func (r *Replay) lossBy(db int, name string, args [][]byte) *rdb.Loss {
+// lossBy returns the loss if a command moves a skipped value, or nil.
+func (r *Replay) lossBy(db int, args [][]byte) *rdb.Loss {
 	if !r.Losses.mayMove(db, args) {
-		return lossOf(db, name, args)
+		return nil
 	}
 	cmd := r.table.Find(args)
 	if !cmd.AllowsArity(len(args)) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/persist/rdb"
+	"duva/resp"
 )
 
 func collecting(lost *[]Key) *Losses {
@@ -16,18 +17,20 @@ func collecting(lost *[]Key) *Losses {
 }
 
 func TestAppendOnlyFilesLoseUnknownTypesOnlyOnRequest(t *testing.T) {
-	file := appendOnly("SET b old; ARSET a 0 x; ARSET a 1 y; COPY a b REPLACE; COPY a c DB 2; MOVE b 3; RENAME a d; " +
-		"TS.ADD t 1 1; SET a new; RENAME a e")
+	unknown := new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: "graphdata"})
+	file := slices.Concat(resp.AppendCommand(nil, append(words("RESTORE a 0"), unknown)...),
+		appendOnly("SET b old; COPY a b REPLACE; COPY a c DB 2; MOVE b 3; RENAME a d; SET a new; RENAME a e"))
 	_, _, err := replayed(t, file)
 	assert.ErrorContains(t, err, "skip-unknown-types yes")
 
 	var lost []Key
 	r := NewReplay(16, [2]uint64{1, 2}, 5000)
 	r.Losses = collecting(&lost)
-	file = slices.Concat([]byte("REDIS0014\x1c\x01p\x01\x00\x00\x03\x01x\xff"), make([]byte, 8), file)
+	preamble := new(rdb.Encoder).AppendModule([]byte("REDIS0014"), []byte("p"), &rdb.Module{Name: "graphdata"}, 0)
+	file = slices.Concat(preamble, []byte{0xff}, make([]byte, 8), file)
 	_, err = r.Read(bytes.NewReader(file), int64(len(file)))
 	require.NoError(t, err)
-	assert.Equal(t, []Key{{0, "p"}, {0, "a"}, {0, "b"}, {2, "c"}, {3, "b"}, {0, "d"}, {0, "t"}}, lost)
+	assert.Equal(t, []Key{{0, "p"}, {0, "a"}, {0, "b"}, {2, "c"}, {3, "b"}, {0, "d"}}, lost)
 	var dump bytes.Buffer
 	_, err = r.WriteDump(&dump, rdb.Header{})
 	require.NoError(t, err)
@@ -36,9 +39,9 @@ func TestAppendOnlyFilesLoseUnknownTypesOnlyOnRequest(t *testing.T) {
 
 func TestAnImportCopiesTheKeysThatASkippedValueMayReplace(t *testing.T) {
 	var lost []Key
-	p := NewPlan(commands, alone)
+	p := NewPlan(commands, Target{Layout: layout, Level: 12})
 	p.Losses = collecting(&lost)
-	for _, line := range []string{"ARSET a 0 x", "ARSET a 1 y", "COPY a b REPLACE", "NEWSET s 1"} {
+	for _, line := range []string{"CF.ADD a x", "CF.ADD a y", "COPY a b REPLACE", "NEWSET s 1"} {
 		jobs, err := p.Add(words(line), nil)
 		require.NoError(t, err)
 		assert.Empty(t, jobs, line)

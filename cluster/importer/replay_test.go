@@ -70,7 +70,7 @@ func TestAnIncompleteEndIsLeftOut(t *testing.T) {
 
 func TestACommandWithoutAnEquivalentIsRefused(t *testing.T) {
 	for lines, want := range map[string]string{
-		"TS.ADD series * 1":            `offset 27: this server cannot run ["TS.ADD" "series"]`,
+		"GRAPH.QUERY g x":              `offset 27: this server cannot run ["GRAPH.QUERY" "g"]`,
 		"MULTI; LPUSH a x; EXEC":       `["LPUSH" "a"] (WRONGTYPE`,
 		"BF.RESERVE f 1e-9 1000000000": "larger than 512 MiB",
 		"JSON.MSET d $.n 1":            "created at the root",

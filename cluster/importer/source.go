@@ -17,6 +17,7 @@ type Target struct {
 	AllDatabases  bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
 	Live          bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
 	SkipUnknown   bool // it leaves out the keys whose types it lacks
+	Level         int  // its feature level; 0 stands for the newest
 	*cache.Layout      // in which no shard splits
 
 	Origins *origin.Lines // nil: it has none

@@ -83,7 +83,7 @@ func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
 		many.WriteString(request("SET", strconv.Itoa(i), strings.Repeat("x", 100_000)))
 	}
 	for _, tt := range []struct{ stream, last, want string }{
-		{last: request("TS.ADD", "series", "*", "1"), want: "does not support some writes of the source (ts.add 1)"},
+		{last: request("GRAPH.QUERY", "graph", "x"), want: "does not support some writes of the source (graph.query 1)"},
 		{stream: many.String(), want: "keys were evicted here"},
 	} {
 		n := startNode(t, "tcp", "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru")

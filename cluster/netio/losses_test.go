@@ -36,8 +36,12 @@ func TestRestoresSkipUnknownTypesOnlyOnRequest(t *testing.T) {
 
 func TestFinishDoesNotCountSkippedKeys(t *testing.T) {
 	n := startNode(t, "tcp", "--skip-unknown-types", "yes")
+	dump := new(rdb.Encoder).AppendString([]byte("REDIS0010"), []byte("known"), []byte("1"), 0)
+	for _, key := range []string{"kept", "gone"} {
+		dump = new(rdb.Encoder).AppendModule(dump, []byte(key), &rdb.Module{Name: "graphdata"}, 0)
+	}
 	n.follow(t, &pausedSource{
-		dump: dumpWith(t, rdb.Header{}, "1"), stream: commands("ARSET kept 0 x", "ARSET gone 0 x", "DEL gone"),
+		dump: string(dump) + "\xff\x00\x00\x00\x00\x00\x00\x00\x00", stream: commands("DEL gone"),
 		keyspace: "db0:keys=2,expires=0,avg_ttl=0\r\n",
 	})
 	reply := n.ask("IMPORT", "FINISH", "60000")

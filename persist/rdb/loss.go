@@ -8,6 +8,7 @@ type Loss struct {
 	DB      int
 	Key     string
 	What    string // such as "an array"
+	Remedy  string // why the value can't be loaded, and how to change that; "" if its type is unsupported
 	Partial bool   // the key is loaded, but its members' TTLs are lost
 	Keyless bool   // the data belongs to no key, such as a search index
 }
@@ -22,7 +23,9 @@ func (l *Loss) Refusal(skip bool) error {
 		return nil
 	}
 	err := fmt.Errorf("%s: %w; the setting skip-unknown-types yes leaves out such keys", l.What, ErrType)
-	if l.Partial || l.Keyless {
+	if l.Remedy != "" {
+		err = fmt.Errorf("%s: %w; %s, or set skip-unknown-types yes to leave out such keys", l.What, ErrType, l.Remedy)
+	} else if l.Partial || l.Keyless {
 		err = fmt.Errorf("cannot keep %s; to load the file anyway, set skip-unknown-types yes", l.What)
 	}
 	return &Error{Offset: l.offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
@@ -36,7 +39,11 @@ func (l *Loss) String() string {
 	if l.Partial {
 		return fmt.Sprintf("key %.1000q in database %d loses %s, so they never expire", l.Key, l.DB, l.What)
 	}
-	return fmt.Sprintf("key %.1000q in database %d is left out, because it is %s", l.Key, l.DB, l.What)
+	text := fmt.Sprintf("key %.1000q in database %d is left out, because it is %s", l.Key, l.DB, l.What)
+	if l.Remedy != "" {
+		text += "; " + l.Remedy
+	}
+	return text
 }
 
 const typeArray = 28

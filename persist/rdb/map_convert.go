@@ -105,6 +105,8 @@ func (c *conversion) take() []byte {
 // moduleFields returns the source for a module value whose ID has already been read.
 func (r *Reader) moduleFields(name string) fieldSource {
 	return func() (ModuleField, error) {
+		defer func(limit uint64) { r.src.skipAbove = limit }(r.src.skipAbove)
+		r.src.skipAbove = 0 // a loader needs all strings
 		form, err := r.moduleForm()
 		if err != nil || form == uint64(moduleEnd) {
 			return ModuleField{}, err

@@ -182,7 +182,7 @@ func (a *AppendOnly) replay(ctx context.Context,
 	if err := checkDatabase(a.cfg, r.LastDatabase()); err != nil {
 		return nil, nil, a.wrapError(a.name, err)
 	}
-	return r, warnings, nil
+	return r, append(warnings, r.Warnings()...), nil
 }
 
 func (a *AppendOnly) read(ctx context.Context, r *importer.Replay, name string) (left int64, err error) {

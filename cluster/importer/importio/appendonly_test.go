@@ -104,7 +104,7 @@ func TestIncompleteAppendOnlyFilesAreRefused(t *testing.T) {
 		"appendonlydir/more: no such file":       {manifestFile, manifestLines, "appendonlydir/base", ""},
 		"appendonlydir/base: unexpected EOF":     {manifestFile, manifestLines, "appendonlydir/base", "*3\r\n", "appendonlydir/more", ""},
 		"manifest: line 1 does not name":         {manifestFile, "nonsense"},
-		`appendonly.aof: offset 0: this server `: {"appendonly.aof", request("TS.ADD", "k", "1")},
+		`appendonly.aof: offset 0: this server `: {"appendonly.aof", request("GRAPH.QUERY", "k", "1")},
 	} {
 		cfg := redisDirectory(t, "yes", files...)
 		found, _, err := FindAppendOnly(cfg, false)

@@ -155,6 +155,7 @@ func (m *importing) apply() error {
 		m.mu.Lock()
 		if m.state == importCatches && !m.recopies.Load() && m.received-handled <= nearBytes {
 			m.enterLocked(importFollows)
+			m.plan.CatchUp()
 			m.srv.Log.Info("import follows the source: replicating new writes", "source", m.server.Address)
 		}
 		m.mu.Unlock()

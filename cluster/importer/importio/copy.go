@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"duva/cache/timeseries"
 	"duva/cluster/importer"
 	"duva/cluster/netio/outbound"
 	"duva/cluster/origin"
@@ -21,6 +22,15 @@ const copyBatchSize = 128
 // exceptions: if the target has SkipUnknown, the key is deleted locally (see leaveOut), and otherwise force leaves it
 // unchanged.
 func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, force bool) error {
+	series, err := m.copyValues(c, read, keys, force)
+	if err != nil {
+		return err
+	}
+	return m.copyLinked(c, series, force)
+}
+
+// copyValues is copyKeys without the compaction rules. It returns the keys that are time series.
+func (m *importing) copyValues(c *sourceConn, read string, keys []importer.Key, force bool) (series []importer.Key, _ error) {
 	c.Out = c.Out[:0]
 	for _, key := range keys {
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
@@ -28,25 +38,28 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 	}
 	deadline := func() time.Time { return time.Now().Add(sourceTimeout) }
 	if err := c.Send(c.Out, deadline()); err != nil {
-		return err
+		return nil, err
 	}
 	var documents []importer.Key // keys to fetch again with readText
 	for _, key := range keys {
 		if err := c.Until(deadline()); err != nil {
-			return err
+			return nil, err
 		}
 		if _, err := c.Reply(); err != nil {
-			return err
+			return nil, err
 		}
 		found, keyErr, err := c.ReadFetch()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if read == readText {
 			found, keyErr = asDump(found, keyErr)
 		}
 		if err = keyErr; err == nil {
 			err = m.copyKey(key, found)
+		}
+		if err == nil && rdb.PayloadTypeName(found.Dump) == timeseries.Type.Name {
+			series = append(series, key)
 		}
 		if errors.Is(err, rdb.ErrType) && m.target.SkipUnknown {
 			err = m.leaveOut(key)
@@ -58,16 +71,16 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 			m.srv.Log.Warn("import skipped the latest writes to a key", "key", key.Name, "error", err)
 			m.copied(key)
 		case errors.Is(err, rdb.ErrType):
-			return fmt.Errorf("key %.100q: %w; FINISH FORCE leaves out its last writes", key.Name, errors.Unwrap(err))
+			return nil, fmt.Errorf("key %.100q: %w; FINISH FORCE leaves out its last writes", key.Name, errors.Unwrap(err))
 		case err != nil:
-			return fmt.Errorf("key %.100q: %w", key.Name, err)
+			return nil, fmt.Errorf("key %.100q: %w", key.Name, err)
 		}
 	}
 	c.Tidy()
 	if len(documents) > 0 {
-		return m.copyKeys(c, readText, documents, force)
+		return series, m.copyKeys(c, readText, documents, force)
 	}
-	return nil
+	return series, nil
 }
 
 // copyKey sets a key to the value found on the source, or deletes it if there is none.
@@ -80,6 +93,9 @@ func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 	deadline := int64(0)
 	if found.TTL > 0 {
 		deadline = time.Now().Add(found.TTL).UnixMilli()
+	}
+	if err := m.target.CheckPayload(found.Dump); err != nil {
+		return err
 	}
 	d, err := importer.NewCopy(key.DB, name, found.Dump, deadline)
 	if err != nil {

@@ -23,10 +23,11 @@ type finished struct {
 	unsupported  int64 // keys left out because of skip-unknown-types
 	paused       time.Duration
 	users        []string // users that exist on the source but not here
+	warning      string   // describes writes that the source may not have sent
 }
 
 func (f finished) write(to *resp.Reply) {
-	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)+min(1, f.unsupported)))
+	to.Map(3 + min(1, len(f.users)) + min(1, len(f.warning)) + int(min(1, f.skipped)+min(1, f.unsupported)))
 	to.BulkString("keys")
 	to.Int(f.keys)
 	to.BulkString("copied_at_the_end")
@@ -40,6 +41,10 @@ func (f finished) write(to *resp.Reply) {
 	if f.unsupported > 0 {
 		to.BulkString("keys_skipped")
 		to.Int(f.unsupported)
+	}
+	if f.warning != "" {
+		to.BulkString("warning")
+		to.BulkString(f.warning)
 	}
 	if len(f.users) > 0 {
 		to.BulkString("users_not_copied")
@@ -68,6 +73,9 @@ func (m *importing) finish(maxPause time.Duration, force bool) (done finished, e
 	}
 	m.srv.Log.Info("import finished: the source now rejects writes",
 		"source", m.server.Address, "keys", done.keys, "paused", done.paused)
+	if done.warning != "" {
+		m.srv.Log.Warn("import may have missed some writes", "reason", done.warning)
+	}
 	if len(done.users) > 0 {
 		m.srv.Log.Warn("import does not copy ACL users: create them with ACL SETUSER", "missing", done.users)
 	}
@@ -107,6 +115,7 @@ func (m *importing) attempt(maxPause time.Duration, force bool) (finished, error
 	if err := f.takeOver(maxPause); err != nil {
 		return finished{}, err
 	}
+	f.done.warning = m.vectorWarning(c)
 	if err := f.end(); err != nil {
 		return finished{}, m.undoRefusal(c, f.before, err)
 	}

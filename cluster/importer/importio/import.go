@@ -85,6 +85,9 @@ type importing struct {
 	sourceMemory int64 // the source's used_memory when the import began
 	valkey9      bool  // the source is Valkey 9 or later
 
+	countsVectors bool  // the source is a Redis with vector sets; see vectorWarning
+	vectorsBefore int64 // the source's number of VADD calls when the import began
+
 	keepsLibraries bool // this is a restore with Refuse, whose retries replace keys and indexes but never libraries
 
 	read      atomic.Int64          // position of the current pass over the dump
@@ -204,7 +207,7 @@ func (s *Server) newImport(
 	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(),
 		AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout().First(), Live: state == importReceives,
-		Origins: origin.NewLines(s.Node.Config().Origins), SkipUnknown: losses.Skip}
+		Origins: origin.NewLines(s.Node.Config().Origins), SkipUnknown: losses.Skip, Level: s.Node.FeatureLevel()}
 	m := &importing{srv: s, source: source, server: server, target: target,
 		plan: importer.NewPlan(s.Node.Commands(), target), state: state,
 		moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
@@ -253,14 +256,13 @@ func (m *importing) begin() (*sourceConn, error) {
 		return nil, err
 	}
 	info, err := c.Ask("INFO")
-	_ = c.Close()
 	switch {
 	case err == nil:
-		err = importer.Judge(string(info.Text), m.target)
+		err = m.judge(c, string(info.Text))
 	case strings.HasPrefix(info.Err(), "NOAUTH "):
 		err = fmt.Errorf("%w The source needs a password: add AUTH password to IMPORT FROM", err)
 	}
-	if err != nil {
+	if _ = c.Close(); err != nil {
 		return nil, err
 	}
 	m.stream = NewSpool(m.srv.Node.Config().Dir, func(waiting int64) bool {
@@ -289,6 +291,17 @@ func (m *importing) begin() (*sourceConn, error) {
 	m.mu.Unlock()
 	m.openLanes()
 	return m.askDump()
+}
+
+// judge returns an error if the keys of the source, whose reply to INFO is given, can't be imported.
+func (m *importing) judge(c *sourceConn, info string) error {
+	if err := importer.Judge(info, m.target); err != nil {
+		return err
+	}
+	if m.countsVectors = hasModule(info, "vectorset") && importer.Facts(info)["duva_version"] == ""; m.countsVectors {
+		m.vectorsBefore = c.vectorWrites()
+	}
+	return m.checkTypeSettings(c, info)
 }
 
 // noteSource keeps what the sync needs from the source's INFO. A missing field counts as 0.

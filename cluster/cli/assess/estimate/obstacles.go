@@ -3,6 +3,7 @@ package estimate
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,9 +21,8 @@ var (
 	// Strings built with these commands stay uncompressed.
 	buildingCommands = []string{"append", "setrange", "setbit", "bitfield"}
 
-	// Duva supports these modules' commands, except for vectorset. Every Redis 8 loads that module, so only its keys
-	// and commands show whether it is in use.
-	harmlessModules = []string{"rejson", "json", "search", "searchlight", "bf", "lua", "vectorset"}
+	// Valkey's names for modules whose commands Duva supports.
+	valkeyModules = []string{"json", "searchlight", "lua"}
 )
 
 // The limits in "Sizes" of .docs/reference/limits.md.
@@ -82,7 +82,9 @@ func (s *Source) commandsAmong(names []string) []string {
 
 func (s *Source) unsupportedModules() (names []string) {
 	for _, name := range s.modules {
-		if !slices.Contains(harmlessModules, strings.ToLower(name)) {
+		builtIn := func(m cache.RedisModule) bool { return strings.EqualFold(m.Name, name) }
+		if !slices.Contains(valkeyModules, strings.ToLower(name)) &&
+			!slices.ContainsFunc(cache.RedisModules(math.MaxInt), builtIn) {
 			names = append(names, printable(name))
 		}
 	}

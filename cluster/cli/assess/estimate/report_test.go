@@ -40,29 +40,29 @@ func TestThePlannedServerKeepsTheSettingsOfTheSource(t *testing.T) {
 
 func TestObstaclesAreOnlyThoseInUse(t *testing.T) {
 	s, db := partialSurvey(0, `cmdstat_get:calls=9
-		cmdstat_TS.ADD:calls=1
+		cmdstat_GRAPH.QUERY:calls=1
 		cmdstat_vadd:calls=0,rejected_calls=1
 		cmdstat_object|freq:calls=1
-		module:name=timeseries,ver=1
+		module:name=graph,ver=1
 		module:name=ReJSON,ver=1`)
-	s.Add(Key{DB: db, Name: "cpu", Type: "TSDB-TYPE", Size: 4000})
+	s.Add(Key{DB: db, Name: "cpu", Type: "graphdata", Size: 4000})
 	s.Add(Key{DB: db, Name: "doc", Type: "ReJSON-RL", Size: 4000})
 	assert.Equal(t, []string{
-		"Duva does not support these commands: TS.ADD.",
+		"Duva does not support these commands: GRAPH.QUERY.",
 		"With an LHD eviction policy, Duva rejects OBJECT FREQ.",
-		"Duva does not support these loaded modules: timeseries.",
-		"Duva cannot store these keys, and the estimate excludes them: 1 key with the type TSDB-TYPE.",
+		"Duva does not support these loaded modules: graph.",
+		"Duva cannot store these keys, and the estimate excludes them: 1 key with the type graphdata.",
 	}, estimate(t, fetch(s)).obstacles(commands()))
 }
 
 func TestAFileWithTheValueOfAModuleIsAssessed(t *testing.T) {
 	var d dataSet
 	document := []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: job(1)}}
-	d.body = d.encoder.AppendModule(d.body, []byte("a"), &rdb.Module{Name: "TSDB-TYPE"}, 0)
+	d.body = d.encoder.AppendModule(d.body, []byte("a"), &rdb.Module{Name: "graphdata"}, 0)
 	json := &rdb.Module{Name: "ReJSON-RL", Version: 3, Fields: document}
 	d.body = d.encoder.AppendModule(d.body, []byte("b"), json, 0)
 	r := d.estimate(t)
-	assert.Equal(t, map[string]int64{"a module value of the type TSDB-TYPE": 1}, r.survey.unsupported)
+	assert.Equal(t, map[string]int64{"a module value of the type graphdata": 1}, r.survey.unsupported)
 	assert.Greater(t, r.total.raw, float64(len(job(1))))
 }
 

@@ -129,7 +129,7 @@ func (s *Survey) admit(k *Key) bool {
 	switch {
 	case k.DB.Number >= cache.MaxDatabases:
 		s.addUnsupported("a database number above 65535")
-	case !slices.Contains(coreTypes, k.Type) && !cache.LoadsModule(k.Type):
+	case !slices.Contains(coreTypes, k.Type) && !cache.LoadsModule(k.Type) && cache.MapLoader(k.Type) == nil:
 		s.addUnsupported("the type " + k.Type)
 	default:
 		return true

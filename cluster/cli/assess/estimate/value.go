@@ -31,10 +31,11 @@ func Unread(k *Key) *Value { return &Value{scale: 1, unread: float64(k.Memory)} 
 
 // FromPayload returns the Value for a DUMP reply, or Unread(k) if Duva cannot decode it.
 func FromPayload(k *Key, payload []byte) *Value {
-	r, err := rdb.NewPayloadReader(payload, maxPart, rdb.Options{Modules: cache.LoadsModule})
+	r, err := rdb.NewPayloadReader(payload, maxPart, rdb.Options{Modules: cache.LoadsModule, Maps: cache.MapLoader})
 	if err != nil {
 		return Unread(k)
 	}
+	defer r.Close()
 	item, err := r.Next()
 	if err != nil {
 		return Unread(k)
@@ -94,7 +95,8 @@ func (v *Value) extend(k *Key, elements, length int64) {
 // elements together.
 type Builder struct {
 	kind    rdb.Type
-	runs    []run // the runs that are kept: every stride-th one, except for a stream
+	mapType string // the name of the type, once all elements of a map have been read
+	runs    []run  // the runs that are kept: every stride-th one, except for a stream
 	stride  int
 	current run
 	ended   int // the number of runs before current
@@ -227,6 +229,9 @@ func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
 	for {
 		skipped = r.Skipped()
 		e, err := r.Element()
+		if err == nil && item.Type == rdb.TypeMap {
+			b.mapType = cache.MapTypeName(&e)
+		}
 		switch {
 		case err == io.EOF:
 			return nil
@@ -246,6 +251,9 @@ func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
 func (b *Builder) valueOf(k *Key, item *rdb.Event) (*Value, error) {
 	v := &Value{scale: 1}
 	switch {
+	// A part of a map can't be loaded. Its entries are packed already, so their length is a good estimate.
+	case item.Type == rdb.TypeMap && (b.long > 0 || b.bytes > WholeBytes):
+		return &Value{scale: 1, part: true, long: float64(b.bytes + b.long), longest: b.longest}, nil
 	case item.Type.Shape() != rdb.NoContainer:
 		return b.container(k), nil
 	case b.long > 0 || b.bytes > WholeBytes:

@@ -1,0 +1,132 @@
+package importio
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/importer"
+	"duva/config"
+)
+
+// typeSettings maps each Redis module to the settings that change the effect of its replicated commands.
+var typeSettings = map[string][]string{
+	"bf": {"cf-initial-size", "cf-bucket-size", "cf-max-iterations", "cf-expansion-factor", "cf-max-expansions"},
+	"timeseries": {"ts-retention-policy", "ts-duplicate-policy", "ts-ignore-max-time-diff", "ts-ignore-max-val-diff",
+		"ts-compaction-policy"},
+}
+
+func hasModule(info, name string) bool { return strings.Contains(info, "module:name="+name+",") }
+
+// checkTypeSettings returns an error if the source's commands would create other time series or cuckoo filters here.
+// A Duva source sends explicit options instead. Settings that the source doesn't reveal are assumed to be equal.
+func (m *importing) checkTypeSettings(c *sourceConn, info string) error {
+	if importer.Facts(info)["duva_version"] != "" || !m.target.HasNewTypes() {
+		return nil
+	}
+	var different []string
+	for module, names := range typeSettings {
+		for i := 0; i < len(names) && hasModule(info, module); i++ {
+			value, err := c.setting(names[i])
+			if err == nil && !hasValue(m.srv.Node.Config(), names[i], value) {
+				different = append(different, fmt.Sprintf("%s %q", names[i], value))
+			}
+		}
+	}
+	if len(different) == 0 {
+		return nil
+	}
+	slices.Sort(different)
+	return fmt.Errorf("the source has other defaults for new time series or cuckoo filters, so its writes would have "+
+		"another effect here: send CONFIG SET %s to this server, and import again", strings.Join(different, " "))
+}
+
+// hasValue reports whether a shared setting has the given value, however that is spelled.
+func hasValue(cfg *config.Config, name, value string) bool {
+	changed, err := cfg.Set(name, value)
+	return err == nil && changed.Shared(name)[name] == cfg.Shared(name)[name]
+}
+
+// vectorWrites returns the number of successful VADD calls on a Redis source, or 0 if that is unknown.
+func (c *sourceConn) vectorWrites() (calls int64) {
+	info, _ := c.Ask("INFO", "commandstats")
+	facts := importer.Facts(strings.ToLower(string(info.Text)))
+	for field := range strings.SplitSeq(facts["cmdstat_vadd"], ",") {
+		name, text, _ := strings.Cut(field, "=")
+		switch n, _ := strconv.ParseInt(text, 10, 64); name {
+		case "calls":
+			calls += n
+		case "failed_calls":
+			calls -= n
+		}
+	}
+	return calls
+}
+
+// vectorWarning returns a warning if the source has run VADD more often than it has replicated it, and otherwise "".
+func (m *importing) vectorWarning(c *sourceConn) string {
+	if !m.countsVectors {
+		return ""
+	}
+	unsent := c.vectorWrites() - m.vectorsBefore
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if unsent -= m.plan.AddedVectors(); unsent <= 0 {
+		return ""
+	}
+	return fmt.Sprintf("up to %d VADD calls have updated existing elements during the import. Redis does not "+
+		"replicate those: repeat them here, or copy the vector sets with DUMP and RESTORE", unsent)
+}
+
+// copyLinked completes the copies of some time series. It copies each series that has or is part of a compaction rule
+// again, together with the series that it is linked to, and recreates the rules.
+func (m *importing) copyLinked(c *sourceConn, series []importer.Key, force bool) error {
+	done := map[importer.Key]bool{}
+	for _, key := range series {
+		links, err := c.links(key)
+		if err == nil && links.Source != "" {
+			key.Name = links.Source
+			links, err = c.links(key)
+		}
+		if err != nil {
+			return err
+		}
+		if len(links.Rules) == 0 || done[key] {
+			continue
+		}
+		done[key] = true
+		group := []importer.Key{key}
+		for _, rule := range links.Rules {
+			group = append(group, importer.Key{DB: key.DB, Name: rule.Destination})
+		}
+		m.mu.Lock()
+		for _, member := range group {
+			m.plan.CopiedEarly(member)
+		}
+		m.mu.Unlock()
+		if _, err := m.copyValues(c, readDump, group, force); err != nil {
+			return err
+		}
+		for _, args := range links.Commands([]byte(key.Name), m.target) {
+			if err := m.put(key.DB, args); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// links returns the compaction rules of a key. It has none if it is no longer a time series.
+func (c *sourceConn) links(key importer.Key) (importer.Links, error) {
+	if _, err := c.Ask("SELECT", strconv.Itoa(key.DB)); err != nil {
+		return importer.Links{}, err
+	}
+	info, err := c.Ask("TS.INFO", key.Name)
+	if code, _, _ := strings.Cut(info.Err(), " "); code == "ERR" || code == "WRONGTYPE" {
+		return importer.Links{}, nil
+	} else if err != nil {
+		return importer.Links{}, fmt.Errorf("key %.100q: TS.INFO, which shows its compaction rules: %w", key.Name, err)
+	}
+	return importer.ParseLinks(info), nil
+}
