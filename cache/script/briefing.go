@@ -57,7 +57,7 @@ func (e *Engine) deterministicSections() []infoSection {
 		mode, enabled = "cluster", "1"
 	}
 	return []infoSection{
-		{"server", "# Server\r\nredis_version:" + redisVersion + "\r\nredis_mode:" + mode + "\r\n", true},
+		{"server", "# Server\r\nredis_version:" + e.version().text + "\r\nredis_mode:" + mode + "\r\n", true},
 		{"replication", "# Replication\r\nrole:master\r\n", true},
 		{"cluster", "# Cluster\r\ncluster_enabled:" + enabled + "\r\n", true},
 	}

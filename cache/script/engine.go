@@ -29,6 +29,9 @@ type Engine struct {
 	tooNew    string  // see find
 	errorCode []byte  // see noteError
 
+	redisTable  *lua.Table // the global variable redis
+	showsLatest bool       // see showVersion
+
 	treatments []treatment // by cache.Command.ID
 	guards     map[guardName]guard
 	spender    func(cache.Work) // spend, stored so that a command allocates nothing
@@ -227,6 +230,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	if e.state == nil {
 		e.start()
 	}
+	e.showVersion(!c.Below(versionLevel))
 	e.space, e.call, e.calls, e.db, e.reads = space, c, 0, c.DB, c.Cmd.Flags&cache.ReadOnly != 0 || script.flags&noWrites != 0
 	e.marks = c.Marks&^cache.Remembers | cache.Scripted | cache.Unlimited // see admitWrite
 	e.logged = e.logged && !e.reads

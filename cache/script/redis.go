@@ -61,6 +61,7 @@ func (e *Engine) openRedis() {
 	table := e.state.Library("redis", functions)
 	e.addConstants(table)
 	table.Freeze()
+	e.redisTable, e.showsLatest = table, false
 	if !e.legacy {
 		e.state.SetGlobal("server", table.Value())
 		e.state.Library("os", []lua.Function{{Name: "clock", Run: e.clock}}).Freeze()
@@ -85,10 +86,8 @@ func (e *Engine) wording(text, legacy string) string {
 	return text
 }
 
-const redisVersion = "8.6.0"
-
 func (e *Engine) addConstants(table *lua.Table) {
-	version, number := redisVersion, 0x00080600
+	version, number := firstVersion.text, firstVersion.number
 	if e.legacy {
 		version, number = "7.4.0", 0x00070400
 	}

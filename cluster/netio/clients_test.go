@@ -20,7 +20,7 @@ func TestClientsConnectUnmodified(t *testing.T) { // seed:P1, seed:P4, seed:C7
 		dialogs [][2]string // command, begin of the reply
 	}{
 		{"go-redis 9", [][2]string{
-			{"hello 3", "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.6.0\r\n$5\r\nproto\r\n:3\r\n"},
+			{"hello 3", "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.8.0\r\n$5\r\nproto\r\n:3\r\n"},
 			{"client setname app", "+OK"}, {"client setinfo LIB-NAME go-redis(,go1.26.0)", "+OK"}, {"client setinfo LIB-VER 9.23.0", "+OK"},
 			{"client maint_notifications on", "-ERR unknown subcommand 'maint_notifications'. Try CLIENT HELP."},
 			{"get none", "_\r\n"}, {"set k v ex 60 nx", "+OK"}, {"ping", "+PONG"},
@@ -47,7 +47,7 @@ func TestClientsConnectUnmodified(t *testing.T) { // seed:P1, seed:P4, seed:C7
 		{"redis-cli", [][2]string{{"COMMAND DOCS", "*"}, {"COMMAND", "*"}, {"DBSIZE", ":"}, {"SCAN 0", "*2"}, {"TYPE k", "+"}, {"STRLEN k", ":"}}},
 		{"redis-benchmark", [][2]string{{"CONFIG GET save", "*2\r\n$4\r\nsave\r\n$23\r\n3600 1 300 100 60 10000\r\n"}, {"CONFIG GET appendonly", "*2\r\n$10\r\nappendonly\r\n$2\r\nno\r\n"}}},
 		{"RedisInsight", [][2]string{
-			{"INFO", "$"}, {"MODULE LIST", "*3\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:80600\r\n"}, {"INFO modules", "$235\r\n# Modules\r\nmodule:name=ReJSON,ver=80600,"}, {"COMMAND INFO get", "*1\r\n*10\r\n$3\r\nget\r\n:2\r\n"},
+			{"INFO", "$"}, {"MODULE LIST", "*5\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:80800\r\n"}, {"INFO modules", "$397\r\n# Modules\r\nmodule:name=ReJSON,ver=80800,"}, {"COMMAND INFO get", "*1\r\n*10\r\n$3\r\nget\r\n:2\r\n"},
 			{"CONFIG GET databases", "*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n"}, {"DBSIZE", ":"}, {"SCAN 0 MATCH * COUNT 500 TYPE string", "*2"}, {"TTL k", ":"},
 			{"CLIENT LIST", "$"}, {"SLOWLOG GET", "*0\r\n"}, {"CONFIG GET slowlog*", "*8\r\n"}, {"ACL WHOAMI", "$7\r\ndefault"}, {"PING", "+PONG"},
 		}},
@@ -81,7 +81,7 @@ func TestInfoHoldsWhatClientsLookFor(t *testing.T) { // seed:C10
 	n.ask("SET", "k", "v", "EX", "100")
 	v, _, err := resp.Decode([]byte(n.ask("INFO")))
 	require.NoError(t, err)
-	for _, line := range []string{"loading:0", "redis_version:8.6.0", "redis_mode:standalone", "role:master", "connected_slaves:0", "cluster_enabled:0",
+	for _, line := range []string{"loading:0", "redis_version:8.8.0", "redis_mode:standalone", "role:master", "connected_slaves:0", "cluster_enabled:0",
 		"maxmemory_policy:noeviction", "connected_clients:1", "db0:keys=1,expires=1,avg_ttl=", "# Keyspace", "uptime_in_seconds:", "used_memory:", "process_id:"} {
 		assert.Contains(t, string(v.Text), "\r\n"+line, line)
 	}

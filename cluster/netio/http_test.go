@@ -102,7 +102,7 @@ func TestMetricsAreThoseOfRedisExporter(t *testing.T) {
 	} {
 		assert.Equal(t, want, sample(text, name), name)
 	}
-	assert.Contains(t, text, `redis_instance_info{role="master",redis_version="8.6.0",redis_mode="standalone",`)
+	assert.Contains(t, text, `redis_instance_info{role="master",redis_version="8.8.0",redis_mode="standalone",`)
 	assert.Regexp(t, `(?m)^redis_memory_used_bytes [1-9]\d+$`, text)
 	assert.Regexp(t, `(?m)^redis_db_avg_ttl_seconds\{db="db0"\} (9\d\d(\.\d+)?|1000)$`, text)
 	assert.Regexp(t, `(?m)^redis_start_time_seconds 1\d{9}$`, text)

@@ -177,7 +177,7 @@ func TestCommandsThatAreLeftOutSayWhy(t *testing.T) {
 	withClient(t, func(t *testing.T, _ *nodetest.World, d *nodetest.Direct) {
 		expectReplies(t, d, `
 			MODULE Load x => -ERR unknown subcommand 'Load': Duva cannot load modules
-			ARSET k 0 v => -ERR unknown command 'ARSET': Duva has no arrays
+			MIGRATE h 1 k 0 1 => -ERR unknown command 'MIGRATE': use DUMP and RESTORE
 			CLUSTER MIGRATESLOTS => the cluster moves the shards itself
 			SHUTDOWN SAFE => -ERR syntax error: SHUTDOWN needs no SAFE
 			CLUSTERSCAN 0 => -ERR This instance has cluster support disabled

@@ -9,7 +9,6 @@ import (
 
 // Reasons why some Redis and Valkey commands are not supported.
 const (
-	noArrays     = "Duva has no arrays: use a list or a hash"
 	noMigration  = "no slot ever changes its shard, and the cluster moves the shards itself: see CLUSTER MOVES"
 	noLanguage   = "search has no dictionaries, synonyms or suggestions: a query such as pre* finds words by their beginning"
 	noRedisLinks = "Duva is no replica of Redis. To copy the keys of a Redis server, send IMPORT FROM host port"
@@ -20,7 +19,6 @@ const (
 var omitted = func() map[string]string {
 	reasons := map[string]string{}
 	for reason, names := range map[string]string{
-		noArrays: "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset",
 		noMigration: "trimslots cluster|migration cluster|syncslots cluster|migrateslots cluster|getslotmigrations " +
 			"cluster|cancelslotmigrations",
 		noLanguage:   "ft.dictadd ft.dictdel ft.dictdump ft.spellcheck ft.sugadd ft.sugdel ft.sugget ft.suglen ft.syndump ft.synupdate",
