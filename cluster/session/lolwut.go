@@ -19,7 +19,7 @@ func lolwut(s *Session, args [][]byte, out *resp.Reply) {
 			return
 		}
 	}
-	out.Verbatim("txt", mountains(uint64(s.micros/1e6))+"Redis ver. "+s.shared.Version+"\n")
+	out.Verbatim("txt", mountains(uint64(s.micros/1e6))+"Redis ver. "+s.shared.RedisVersion()+"\n")
 }
 
 // mountains draws a mountain range whose heights are a random walk.

@@ -34,7 +34,7 @@ func (s *Session) mistakesForSentinel(cmd *cache.Command, args [][]byte) bool {
 // addMode answers such an INFO with the two fields that HELLO shows to each user.
 func (s *Session) addMode(r *Round, cmd *cache.Command, args [][]byte) {
 	c := s.addOwn(r)
-	r.mine.Verbatim("txt", "# Server\r\nredis_version:"+s.shared.Version+"\r\nredis_mode:"+s.shared.Mode()+"\r\n")
+	r.mine.Verbatim("txt", "# Server\r\nredis_version:"+s.shared.RedisVersion()+"\r\nredis_mode:"+s.shared.Mode()+"\r\n")
 	c.Cmd, c.Args, c.To = cmd, args, r.mine.End(c.From)
 	s.last = cmd
 }

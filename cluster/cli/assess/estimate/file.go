@@ -28,7 +28,7 @@ func SurveyFile(in io.Reader, size int64) (*Survey, error) {
 
 func (s *Survey) readFile(in io.Reader, size int64) error {
 	o := rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true, SkipAbove: LongestString,
-		Decoder: new(cache.StoredDecoder)}
+		Maps: cache.MapLoader, Decoder: new(cache.StoredDecoder)}
 	f := fileSurvey{Survey: s, reader: rdb.NewReader(in, o), databases: map[int]*Database{}}
 	for {
 		skipped := f.reader.Skipped()
@@ -73,10 +73,15 @@ func (f *fileSurvey) addAuxField(name, value string) {
 
 // addItem adds the item that the builder has read.
 func (f *fileSurvey) addItem(item *rdb.Event) {
-	k := Key{DB: f.database(item.DB), Name: string(item.Key), Type: coreTypes[item.Type.Shape()]}
+	k := Key{DB: f.database(item.DB), Name: string(item.Key)}
 	k.Size = recordBytes + int64(len(k.Name)) + f.builder.bytes + f.builder.long
-	if item.Module != nil {
+	switch {
+	case item.Module != nil:
 		k.Type = item.Module.Name
+	case item.Type == rdb.TypeMap:
+		k.Type = f.builder.mapType
+	default:
+		k.Type = coreTypes[item.Type.Shape()]
 	}
 	k.DB.keys++
 	if item.Deadline != 0 {
