@@ -76,7 +76,7 @@ func (it item) mapPayload(enc *rdb.Encoder) []byte {
 // dumpMap implements DUMP for a value of kindMap.
 func (s *Space) dumpMap(c *Call, k *Key, it item) {
 	key := bytes.Clone(k.Bytes)
-	s.scan(c, k, it, func(scan *module.Scan) {
+	dump := func(scan *module.Scan) {
 		var parts [][]byte
 		x := export{t: mapTypeOf(scan.Map), enc: &rdb.Encoder{Compress: true}}
 		first := x.enc.AppendContainerPayload(nil, x.form(), 1)
@@ -92,7 +92,12 @@ func (s *Space) dumpMap(c *Call, k *Key, it item) {
 		} else {
 			scan.Reply.Owned(append(parts, last)...)
 		}
-	})
+	}
+	if it.large() {
+		s.scan(c, k, it, dump)
+	} else {
+		s.scanInCall(c, it, dump)
+	}
 }
 
 // AppendRedisItem appends an item of rdb.TypeMap in Redis's form. e is the item that in has just returned.

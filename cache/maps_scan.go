@@ -51,14 +51,9 @@ func (r *slicedRead) pause(work int) {
 
 // scan implements module.MapValue.Scan. The read becomes the call's Remainder if the call may have one.
 func (s *Space) scan(c *Call, k *Key, it item, read func(*module.Scan)) {
-	if !c.Divisible || !it.large() {
-		v := s.source(c, it)
-		pause := func(work int) {
-			s.examined(c, work*copyWork)
-			s.pause(c, work)
-		}
+	if !c.Divisible {
 		c.laborious = true
-		read(&module.Scan{Map: v.AsMap(), Reply: c.Reply, Pause: pause, Send: pause})
+		s.scanInCall(c, it, read)
 		return
 	}
 	var sliced slicedRead
@@ -83,4 +78,14 @@ func (s *Space) scan(c *Call, k *Key, it item, read func(*module.Scan)) {
 		}})
 	})
 	rest.stop = sliced.stop
+}
+
+// scanInCall is like scan, but has finished when it returns.
+func (s *Space) scanInCall(c *Call, it item, read func(*module.Scan)) {
+	v := s.source(c, it)
+	pause := func(work int) {
+		s.examined(c, work*copyWork)
+		s.pause(c, work)
+	}
+	read(&module.Scan{Map: v.AsMap(), Reply: c.Reply, Pause: pause, Send: pause})
 }

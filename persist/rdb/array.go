@@ -1,7 +1,6 @@
 package rdb
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"strconv"
@@ -87,10 +86,19 @@ func (a *arrayFields) text() ([]byte, error) {
 		a.numeral = strconv.AppendInt(a.numeral[:0], int64(bits), 10)
 		return a.numeral, err
 	}
-	f := math.Float64frombits(bits)
-	a.numeral = strconv.AppendFloat(a.numeral[:0], f, 'f', -1, 64)
-	if f-f == 0 && bytes.IndexByte(a.numeral, '.') < 0 {
-		a.numeral = append(a.numeral, ".0"...)
-	}
+	a.numeral = appendArrayDouble(a.numeral[:0], math.Float64frombits(bits))
 	return a.numeral, err
+}
+
+// appendArrayDouble appends the text that a double stands for. Redis only stores texts with a point and no exponent in
+// this way. It prints all digits of a whole number up to 2^62, and otherwise the fewest that identify the double.
+func appendArrayDouble(dst []byte, f float64) []byte {
+	isWhole := f == math.Trunc(f) && !math.IsInf(f, 0)
+	if isWhole && math.Abs(f) <= 1<<62 {
+		return strconv.AppendFloat(dst, f, 'f', 1, 64)
+	}
+	if dst = strconv.AppendFloat(dst, f, 'f', -1, 64); isWhole {
+		dst = append(dst, ".0"...)
+	}
+	return dst
 }

@@ -1,4 +1,4 @@
-// Package longdouble implements the arithmetic for INCRBYFLOAT, whose results must match Redis digit for digit.
+// Package longdouble implements the arithmetic for INCRBYFLOAT and AROP, whose results must match Redis digit for digit.
 package longdouble
 
 import (
