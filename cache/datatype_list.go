@@ -10,4 +10,5 @@ var dataTypes = []*dataType{
 	&tDigestType,
 	&timeSeriesType,
 	&vectorSetType,
+	&arrayType,
 }

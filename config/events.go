@@ -32,7 +32,7 @@ type MoreEvents uint8
 
 // The first three letters are classes of events. The others choose channels for the events that concern fields of hashes.
 const (
-	EventArray       MoreEvents = 1 << iota // a: there are none
+	EventArray       MoreEvents = 1 << iota // a: commands for arrays
 	EventOverwritten                        // o: another value has replaced that of a key
 	EventTypeChanged                        // c: and it has another type
 
@@ -72,6 +72,9 @@ func parseEvents(text string) (l letters, err error) {
 		default:
 			return letters{}, errEvents
 		}
+	}
+	if l.events&allEvents == allEvents { // String shows these classes as A, which includes arrays
+		l.more |= EventArray
 	}
 	return l, nil
 }
