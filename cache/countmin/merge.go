@@ -21,11 +21,11 @@ const (
 )
 
 const (
-	// sumBytes is the size of a partial sum. It is signed and wider than a counter, because weights may be negative.
-	sumBytes = 8
-
-	mergeStep       = 4096 // counters that are processed between two pauses
+	mergeStep       = 1024 // counters that are summed at a time
 	countersPerWork = 32
+
+	// Sums of counters cannot overflow 64 bits if the magnitudes of their weights sum to at most safeWeight.
+	safeWeight = math.MaxInt32
 )
 
 // Merge runs CMS.MERGE.
@@ -35,21 +35,11 @@ func Merge(c *module.Call) {
 		return
 	}
 	weights, err := parseWeights(c.Args[2:])
-	result, counters := header{shape: t.shape}, t.counters()
-	if sketch.Failed(c, err) || !t.BeginRead(int64(len(weights)+1)*int64(1+counters/countersPerWork)) {
+	result := header{shape: t.shape}
+	if sketch.Failed(c, err) || !t.BeginRead(int64(len(weights)+1)*int64(1+t.counters()/countersPerWork)) {
 		return
 	}
-	size := headerBytes + sumBytes*counters
-	if !c.Takes(size+result.length(), 0) {
-		return
-	}
-	scratch := c.Scratch()
-	if cap(*scratch) < size {
-		*scratch = make([]byte, size) // needs no clearing, which could not pause
-	} else {
-		clear((*scratch)[:size])
-	}
-	value, fits := (*scratch)[:size], true
+	fits := true
 	for i, weight := range weights {
 		if !t.open(c, 1+i) {
 			return
@@ -60,16 +50,22 @@ func Merge(c *module.Call) {
 		}
 		if fits {
 			result.total, fits = addProduct(result.total, uint64(t.total), weight)
-			fits = fits && t.addTo(value[headerBytes:], weight)
 		}
 	}
-	if !fits || result.total < 0 || !narrow(c, value[headerBytes:]) {
+	if !c.Takes(2*result.length(), 0) {
+		return
+	}
+	value := c.Scratch()
+	*value = result.appendTo(sketch.Grow(*value, result.length()))
+	for fits = fits && result.total >= 0; fits && len(*value) < result.length(); {
+		*value, fits = appendSums(c, *value, min(mergeStep, (result.length()-len(*value))/counterBytes), weights)
+	}
+	if !fits {
 		sketch.Failed(c, errOverflow)
 		return
 	}
-	result.appendTo(value[:0])
 	destination, _ := c.Find(0, Type)
-	destination.Set(value[:result.length()])
+	sketch.Store(destination, *value)
 	c.Reply.OK()
 }
 
@@ -104,36 +100,32 @@ func addProduct(sum int64, n uint64, weight int64) (int64, bool) {
 	return result, high == 0 && low <= math.MaxInt64 && (n == 0 || (result < sum) == (weight < 0))
 }
 
-// addTo adds the weighted counters to sums. It returns false if a sum overflows.
-func (t *table) addTo(sums []byte, weight int64) bool {
-	for at := headerBytes; len(sums) > 0; {
-		n := min(mergeStep, len(sums)/sumBytes)
-		for b := t.Slice(at, n*counterBytes); len(b) >= counterBytes; b, sums = b[counterBytes:], sums[sumBytes:] {
-			sum, ok := addProduct(int64(le.Uint64(sums)), uint64(le.Uint32(b)), weight)
-			if !ok {
-				return false
+// appendSums appends the next n counters to the result of a merge. It returns false if one is negative or too large.
+func appendSums(c *module.Call, value []byte, n int, weights []int64) (_ []byte, fits bool) {
+	var buffer [mergeStep]int64
+	sums, magnitudes := buffer[:n], 0.0
+	for source, weight := range weights {
+		v, _ := c.Find(1+source, Type)
+		view := sketch.ViewOf(c, v)
+		counters := view.Slice(len(value), n*counterBytes)
+		if magnitudes += math.Abs(float64(weight)); magnitudes <= safeWeight {
+			for i := range sums {
+				sums[i] += int64(le.Uint32(counters[i*counterBytes:])) * weight
 			}
-			le.PutUint64(sums, uint64(sum))
+		} else {
+			for i := range sums {
+				if sums[i], fits = addProduct(sums[i], uint64(le.Uint32(counters[i*counterBytes:])), weight); !fits {
+					return value, false
+				}
+			}
 		}
-		at += n * counterBytes
-		t.Spend(1 + n/countersPerWork)
+		c.Pause(2 + n/countersPerWork)
 	}
-	return true
-}
-
-// narrow converts sums to counters in place. It returns false if a sum is negative or too large.
-func narrow(c *module.Call, sums []byte) bool {
-	for i := range len(sums) / sumBytes {
-		sum := le.Uint64(sums[i*sumBytes:])
-		if sum > math.MaxUint32 {
-			return false
-		}
-		le.PutUint32(sums[i*counterBytes:], uint32(sum))
-		if i%mergeStep == mergeStep-1 {
-			c.Pause(mergeStep / countersPerWork)
-		}
+	var all int64
+	for _, sum := range sums {
+		value, all = le.AppendUint32(value, uint32(sum)), all|sum
 	}
-	return true
+	return value, uint64(all) <= math.MaxUint32
 }
 
 // MergeGrowth returns the bytes that CMS.MERGE will add. Unlike other commands with sources, it adds none, because the

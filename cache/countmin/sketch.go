@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 
-	"duva/cache/internal/murmur"
 	"duva/cache/internal/sketch"
 	"duva/cache/module"
 )
@@ -30,9 +29,8 @@ func (s shape) counters() int { return int(s.width) * int(s.depth) }
 // length returns the length of the value.
 func (s shape) length() int { return headerBytes + counterBytes*s.counters() }
 
-// offset returns the position of an item's counter in the value.
-func (s shape) offset(item []byte, row uint32) int {
-	return headerBytes + counterBytes*int(row*s.width+murmur.Sum32(item, row)%s.width)
+func (s shape) layout() sketch.Table {
+	return sketch.Table{Start: headerBytes, CellBytes: counterBytes, Width: s.width, Depth: s.depth}
 }
 
 // header is the first part of a value.
@@ -68,9 +66,8 @@ func (t *table) open(c *module.Call, key int) bool {
 // count returns an item's estimated count.
 func (t *table) count(item []byte) uint32 {
 	lowest := uint32(math.MaxUint32)
-	for row := range t.depth {
-		lowest = min(lowest, t.Uint32(t.offset(item, row)))
-		t.Spend(sketch.HashWork(item))
+	for at := range t.Cells(t.layout(), item) {
+		lowest = min(lowest, t.Uint32(at))
 	}
 	return lowest
 }
@@ -79,12 +76,10 @@ func (t *table) count(item []byte) uint32 {
 // header.
 func (t *table) add(item []byte, n int64) uint32 {
 	lowest := uint32(math.MaxUint32)
-	for row := range t.depth {
-		at := t.offset(item, row)
+	for at := range t.Cells(t.layout(), item) {
 		sum := uint32(min(uint64(t.Uint32(at))+uint64(n), math.MaxUint32))
 		t.PutUint32(at, sum)
 		lowest = min(lowest, sum)
-		t.Spend(sketch.HashWork(item))
 	}
 	t.total += min(n, math.MaxInt64-t.total)
 	return lowest

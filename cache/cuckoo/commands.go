@@ -68,9 +68,8 @@ func MExists(c *module.Call) {
 		return
 	}
 	c.Reply.Array(len(items))
-	for _, item := range items {
-		f.Spend(sketch.HashWork(item))
-		c.Reply.Bool(f.contains(probeOf(item)))
+	for p := range f.probes(items) {
+		c.Reply.Bool(f.contains(p))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Type is the module type for cuckoo filters. In an RDB file, a filter consists of its numbers of layers, buckets,
 // items and deletions, its bucket size, iterations and expansion. Each layer follows with its buckets and slots.
-var Type = &module.Type{Name: "MBbloomCF", Version: dumpVersion, Save: save, Load: load}
+var Type = &module.Type{Name: "MBbloomCF", Version: dumpVersion, NewWorkspace: newWorkspace, Save: save, Load: load}
 
 // dumpVersion is the first version with options. Older ones have only the first three numbers, and the slots.
 const dumpVersion = 4

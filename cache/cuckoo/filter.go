@@ -2,6 +2,8 @@ package cuckoo
 
 import (
 	"bytes"
+	"iter"
+	"slices"
 
 	"duva/cache/internal/murmur"
 	"duva/cache/internal/sketch"
@@ -26,6 +28,7 @@ func (p probe) other() uint64 { return p.hash ^ uint64(p.fingerprint)*0x5bd1e995
 type filter struct {
 	sketch.View
 	header
+	c      *module.Call
 	length int // of the value
 
 	// undo, unless it is nil, receives the offset and old content of each slot that changes.
@@ -35,7 +38,7 @@ type filter struct {
 const undoBytes = 5
 
 func (f *filter) init(c *module.Call, v module.Value) {
-	f.View = sketch.ViewOf(c, v)
+	f.c, f.View = c, sketch.ViewOf(c, v)
 	if f.length = f.Len(); f.length > 0 {
 		f.decode(f.Slice(0, HeaderBytes))
 	}
@@ -70,12 +73,47 @@ func (f *filter) bucket(l layer, hash uint64) int {
 	return l.start + int(hash&(l.buckets-1)*f.bucketSize)
 }
 
+// probes yields the probes of items. It computes a few at a time, so that their cache misses overlap.
+func (f *filter) probes(items [][]byte) iter.Seq[probe] {
+	return func(yield func(probe) bool) {
+		var probes [16]probe
+		for len(items) > 0 {
+			n := f.prepare(items, probes[:])
+			for _, p := range probes[:n] {
+				if !yield(p) {
+					return
+				}
+			}
+			items = items[n:]
+		}
+	}
+}
+
+// prepare computes the probes of the first items, starts to load their newest buckets, and returns their number.
+func (f *filter) prepare(items [][]byte, probes []probe) int {
+	n, l := min(len(items), len(probes)), f.newest(f.length)
+	for i, item := range items[:n] {
+		probes[i] = probeOf(item)
+		f.Spend(sketch.HashWork(item))
+		f.Prefetch(f.bucket(l, probes[i].hash))
+		f.Prefetch(f.bucket(l, probes[i].other()))
+	}
+	return n
+}
+
 // findInBucket returns the offset of the first slot with the given content, or 0.
 func (f *filter) findInBucket(bucket int, content byte) int {
-	if i := bytes.IndexByte(f.Slice(bucket, int(f.bucketSize)), content); i >= 0 {
-		return bucket + i
+	const few = 8 // slots for which a loop is faster than a call
+	slots, i := f.Slice(bucket, int(f.bucketSize)), 0
+	if len(slots) <= few {
+		i = slices.Index(slots, content)
+	} else {
+		i = bytes.IndexByte(slots, content)
 	}
-	return 0
+	if i < 0 {
+		return 0
+	}
+	return bucket + i
 }
 
 // findInLayer is like findInBucket, for both of p's buckets.
@@ -137,14 +175,11 @@ func (f *filter) place(p probe) bool {
 		f.setSlot(at, p.fingerprint)
 		return true
 	}
-	if !f.displace(p, new(trial)) {
-		return false
-	}
-	return f.displace(p, nil)
+	return f.displace(p, f.newTrial()) && f.displace(p, nil)
 }
 
 // hasRoom reports whether place would succeed.
-func (f *filter) hasRoom(p probe) bool { return f.find(p, 0) != 0 || f.displace(p, new(trial)) }
+func (f *filter) hasRoom(p probe) bool { return f.find(p, 0) != 0 || f.displace(p, f.newTrial()) }
 
 // displace stores a fingerprint whose buckets are full. It takes a slot in the newest layer, moves the previous
 // occupant to its other bucket, and so on until one finds an empty slot. It reports whether that happens within the
@@ -173,37 +208,6 @@ func (f *filter) displace(p probe, t *trial) bool {
 		f.Spend(f.layerWork())
 	}
 	return false
-}
-
-// trial holds the slots that a displacement would change.
-type trial struct {
-	n        int
-	offsets  [32]int32
-	contents [32]byte
-	more     map[int]byte // those that don't fit in the arrays
-}
-
-// swap gives a slot a new content, and returns the previous one. stored is the slot's content in the filter.
-func (t *trial) swap(at int, stored, content byte) (previous byte) {
-	for i, offset := range t.offsets[:t.n] {
-		if int(offset) == at {
-			previous, t.contents[i] = t.contents[i], content
-			return previous
-		}
-	}
-	if t.n < len(t.offsets) {
-		t.offsets[t.n], t.contents[t.n] = int32(at), content
-		t.n++
-		return stored
-	}
-	if t.more == nil {
-		t.more = map[int]byte{}
-	}
-	previous, changed := t.more[at]
-	if t.more[at] = content; changed {
-		return previous
-	}
-	return stored
 }
 
 // compact moves fingerprints to older layers, and drops the newest layers if they become empty. Unless thorough is set,

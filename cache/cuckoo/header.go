@@ -97,7 +97,7 @@ func (h *header) oldest() layer {
 
 // newest returns the last layer, given the length of the value.
 func (h *header) newest(length int) layer {
-	buckets := h.buckets << (h.shift() * int(h.layers-1))
+	buckets := h.buckets << (uint64(h.shift()) * (h.layers - 1))
 	return layer{length - int(buckets*h.bucketSize), length, buckets}
 }
 

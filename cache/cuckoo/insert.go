@@ -168,9 +168,8 @@ func (r *request) addAll(c *module.Call, f *filter, claimed int) bool {
 		c.Reply.Array(len(r.items))
 	}
 	before := f.items
-	for _, item := range r.items {
-		p, result := probeOf(item), added
-		f.Spend(sketch.HashWork(item))
+	for p := range f.probes(r.items) {
+		result := added
 		switch {
 		case r.unique && f.contains(p):
 			result = present

@@ -74,19 +74,42 @@ type pauser interface{ Pause(work int) }
 // compress merges two lists, and combines neighbors as far as the compression allows. total is the weight of both
 // lists, which must not be 0. The result reuses the memory of dst. p may be nil.
 func compress(dst, a, b centroids, total float64, compression uint32, p pauser) centroids {
-	dst = sketch.Grow(dst[:0], len(a)+len(b))
 	// A centroid may reach a weight of q*(1-q)*total*2π*ln(total)/compression, for the quantile q at either of its ends.
 	// scale converts that rule from quantiles to weights.
 	scale := float64(compression) * total / (2 * math.Pi * portablemath.Log(total))
-	var current centroid
-	before, left := 0.0, pauseStep
+	s := sweep{done: sketch.Grow(dst[:0], len(a)+len(b)), total: total, scale: scale}
 	for len(a) > 0 || len(b) > 0 {
-		var next centroid
-		if len(b) == 0 || len(a) > 0 && float(a) <= float(b) {
-			next, a = a.first(), a[centroidBytes:]
-		} else {
-			next, b = b.first(), b[centroidBytes:]
+		if len(a) == 0 || len(b) > 0 && float(b) < float(a) {
+			a, b = b, a
 		}
+		limit := math.Inf(1)
+		if len(b) > 0 {
+			limit = float(b)
+		}
+		a = a[s.take(a[:min(len(a), pauseStep*centroidBytes)], limit):]
+		if (s.taken >= pauseStep || len(a)+len(b) == 0) && p != nil {
+			p.Pause(s.taken / centroidsPerWork)
+			s.taken = 0
+		}
+	}
+	return s.done.with(s.current)
+}
+
+// sweep is the state of compress.
+type sweep struct {
+	done         centroids // has the capacity for the whole result
+	before       float64   // the weight of done
+	current      centroid  // has no weight at first
+	total, scale float64
+	taken        int // centroids since the last pause
+}
+
+// take consumes the centroids of a list up to the given mean, and returns their length in bytes.
+func (s *sweep) take(list centroids, limit float64) int {
+	current, before, total, scale := s.current, s.before, s.total, s.scale
+	rest, room := list, s.done[len(s.done):cap(s.done)]
+	for ; len(rest) >= centroidBytes && float(rest) <= limit; rest = rest[centroidBytes:] {
+		next := rest.first()
 		weight := current.weight + next.weight
 		after := before + weight
 		switch size := weight * scale; {
@@ -95,15 +118,12 @@ func compress(dst, a, b centroids, total float64, compression uint32, p pauser) 
 		case size <= before*(total-before) && size <= after*(total-after):
 			current = centroid{between(current.mean, next.mean, next.weight/weight), weight}
 		default:
-			dst, before, current = dst.with(current), before+current.weight, next
-		}
-		if left--; left == 0 && p != nil {
-			p.Pause(pauseStep / centroidsPerWork)
-			left = pauseStep
+			le.PutUint64(room[8:], math.Float64bits(current.weight))
+			le.PutUint64(room, math.Float64bits(current.mean))
+			room, before, current = room[centroidBytes:], before+current.weight, next
 		}
 	}
-	if p != nil {
-		p.Pause((pauseStep - left) / centroidsPerWork)
-	}
-	return dst.with(current)
+	s.done, s.current, s.before = s.done[:cap(s.done)-len(room)], current, before
+	s.taken += (len(list) - len(rest)) / centroidBytes
+	return len(list) - len(rest)
 }

@@ -20,13 +20,13 @@ type curve struct {
 // trace returns the curve of a digest. It is valid until the call ends.
 func (d *digest) trace(c *module.Call, w *workspace) curve {
 	list, sum := d.compressed(d.v.Bytes(), &w.source, c), 0.0
-	w.heights = slices.Grow(w.heights[:0], list.len())[:list.len()]
-	for i := range w.heights {
-		w.heights[i] = sum
+	w.before = slices.Grow(w.before[:0], list.len())[:list.len()]
+	for i := range w.before {
+		w.before[i] = sum
 		sum += list.at(i).weight
 	}
 	c.Pause(list.len() / (4 * centroidsPerWork))
-	return curve{d.header, list, w.heights}
+	return curve{d.header, list, w.before}
 }
 
 // point is where the curve passes a value. For a step, the curve arrives at a lower height than it leaves.

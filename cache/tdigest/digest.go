@@ -76,8 +76,8 @@ func (h *header) compressed(value []byte, buffer *centroids, p pauser) centroids
 
 // workspace is the memory that commands reuse.
 type workspace struct {
-	values  []float64
-	heights []float64 // see curve
+	values []float64
+	before []float64 // see curve
 
 	source, result, spare centroids
 }
@@ -85,7 +85,7 @@ type workspace struct {
 func newWorkspace() module.Workspace { return new(workspace) }
 
 func (w *workspace) Held() int {
-	return 8*(cap(w.values)+cap(w.heights)) + cap(w.source) + cap(w.result) + cap(w.spare)
+	return 8*(cap(w.values)+cap(w.before)) + cap(w.source) + cap(w.result) + cap(w.spare)
 }
 
 func workspaceOf(c *module.Call) *workspace { return c.Workspace(Type).(*workspace) }
@@ -124,16 +124,9 @@ func (b *builder) add(c *module.Call, list centroids, weight float64) {
 	}
 }
 
-// store replaces a value with the result. It keeps the value's length, unless that is too short or far too long.
+// store replaces a value with the result.
 func (b *builder) store(c *module.Call, v module.Value) {
 	scratch := c.Scratch()
 	*scratch = append(b.appendTo(sketch.Grow(*scratch, b.length())), b.list...)
-	if length := v.Len(); length < b.length() || length > 4*b.length() || length > maxOverwrite {
-		v.Set(*scratch)
-	} else {
-		module.WriteAt(v, *scratch, 0)
-	}
+	sketch.Store(v, *scratch)
 }
-
-// maxOverwrite is the length of the longest value that is overwritten in place, which cannot pause.
-const maxOverwrite = 256 << 10

@@ -54,10 +54,11 @@ func (h *header) decode(b []byte) {
 	h.free, h.live, h.decay = le.Uint32(b[12:]), le.Uint32(b[16:]), math.Float64frombits(le.Uint64(b[20:]))
 }
 
-// cellAt, entryAt, tagAt and namesAt return offsets in the value.
-func (h *header) cellAt(item []byte, row uint32) int {
-	return headerBytes + cellBytes*int(row*h.width+murmur.Sum32(item, row)%h.width)
+func (h *header) table() sketch.Table {
+	return sketch.Table{Start: headerBytes, CellBytes: cellBytes, Width: h.width, Depth: h.depth}
 }
+
+// entryAt, tagAt and namesAt return offsets in the value.
 func (h *header) entryAt(i int) int {
 	return headerBytes + cellBytes*int(h.width*h.depth) + entryBytes*i
 }
@@ -170,11 +171,10 @@ func (l *list) sink(i int, e entry) {
 // out of date and are ignored.
 func (l *list) estimate(item []byte) (highest uint32) {
 	fingerprint := fingerprintOf(item)
-	for row := range l.depth {
-		if cell := l.Slice(l.cellAt(item, row), cellBytes); le.Uint32(cell) == fingerprint {
+	for at := range l.Cells(l.table(), item) {
+		if cell := l.Slice(at, cellBytes); le.Uint32(cell) == fingerprint {
 			highest = max(highest, le.Uint32(cell[countField:]))
 		}
-		l.Spend(sketch.HashWork(item))
 	}
 	if highest < l.countOf(0) && l.find(item, fingerprint) >= 0 {
 		return 0
@@ -184,8 +184,7 @@ func (l *list) estimate(item []byte) (highest uint32) {
 
 // count adds n to an item's cells, and returns the highest count among those that the item owns afterwards.
 func (l *list) count(item []byte, fingerprint, n uint32, d *dice) (highest uint32) {
-	for row := range l.depth {
-		at := l.cellAt(item, row)
+	for at := range l.Cells(l.table(), item) {
 		cell := l.Slice(at, cellBytes)
 		owner, count := le.Uint32(cell), le.Uint32(cell[countField:])
 		switch {
@@ -204,7 +203,7 @@ func (l *list) count(item []byte, fingerprint, n uint32, d *dice) (highest uint3
 			highest = max(highest, count)
 		}
 		l.PutUint32(at+countField, count)
-		l.Spend(sketch.HashWork(item) + d.work())
+		l.Spend(d.work())
 	}
 	return highest
 }

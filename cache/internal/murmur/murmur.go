@@ -22,19 +22,31 @@ func Sum64(b []byte, seed uint64) uint64 {
 
 // Sum32 returns the 32-bit MurmurHash2 of b.
 func Sum32(b []byte, seed uint32) uint32 {
+	var hash [1]uint32
+	Sum32s(hash[:], b, seed)
+	return hash[0]
+}
+
+// Sum32s sets hashes[i] to Sum32(b, seed+i). Most of the work does not depend on the seed, and is done only once.
+func Sum32s(hashes []uint32, b []byte, seed uint32) {
 	const m = 0x5bd1e995
-	h := seed ^ uint32(len(b))
+	for i := range hashes {
+		hashes[i] = (seed + uint32(i)) ^ uint32(len(b))
+	}
 	for ; len(b) >= 4; b = b[4:] {
 		k := binary.LittleEndian.Uint32(b) * m
-		k ^= k >> 24
-		h = h*m ^ k*m
-	}
-	if len(b) > 0 {
-		for i, c := range b {
-			h ^= uint32(c) << (8 * i)
+		k = (k ^ k>>24) * m
+		for i, h := range hashes {
+			hashes[i] = h*m ^ k
 		}
-		h *= m
 	}
-	h = (h ^ h>>13) * m
-	return h ^ h>>15
+	tail, factor := uint32(0), uint32(1)
+	for i, c := range b {
+		tail, factor = tail|uint32(c)<<(8*i&31), m
+	}
+	for i, h := range hashes {
+		h = (h ^ tail) * factor
+		h = (h ^ h>>13) * m
+		hashes[i] = h ^ h>>15
+	}
 }

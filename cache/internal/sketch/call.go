@@ -46,6 +46,17 @@ func CreateGrowth(c *module.Call, t *module.Type, length int) int {
 	return length
 }
 
+// Store replaces a value with b, which may be shorter only if the value may end in unused bytes. A short value is
+// overwritten in place, which saves an allocation but cannot pause.
+func Store(v module.Value, b []byte) {
+	const maxOverwrite = 256 << 10
+	if length := v.Len(); length < len(b) || length > min(4*len(b), maxOverwrite) {
+		v.Set(b)
+	} else {
+		module.WriteAt(v, b, 0)
+	}
+}
+
 // HashWork returns the work of hashing an item once, and using the result to access a value.
 func HashWork(item []byte) int { return 1 + len(item)/(2*BytesPerWork) }
 
