@@ -36,7 +36,7 @@ func (c *Command) derivePace() pace {
 	// EXEC: its queued commands are separate calls
 	case c.Flags&SkipSlowlog != 0 && c.Categories&CategoryTransaction != 0:
 		return alwaysQuick
-	case c.Long || c.Flags&Module != 0 || c.FirstKey == 0:
+	case c.Long || c.Flags&Module != 0 && !c.Has(Brief) || c.FirstKey == 0:
 		return anyPace
 	case c.Has(GetsStrings) || c.hasPrivate(setsStrings):
 		return alwaysQuick
@@ -67,6 +67,15 @@ func (s *Space) noteLabor(c *Call) {
 		if st.compression != nil && st.compression.begun || st.indexes != nil && c.Cmd.Flags&Write != 0 {
 			c.laborious = true
 		}
+	}
+}
+
+// noteWork is called when a command reports work. The types in dataTypes report even a little, so they can have Brief
+// commands that are slow now and then, such as a CF.DEL that compacts its filter.
+func (c *Call) noteWork(work Work) {
+	const quickWork = 32 * copyWork
+	if work >= quickWork && c.Cmd.dataType != nil {
+		c.laborious = true
 	}
 }
 

@@ -92,7 +92,10 @@ func fixed(work Work) Cost {
 }
 
 // examined charges a running call for work that depends on how far it has to search.
-func (s *Space) examined(c *Call, work Work) { s.storeOf(c).work += work }
+func (s *Space) examined(c *Call, work Work) {
+	s.storeOf(c).work += work
+	c.noteWork(work)
+}
 
 // performed is like examined, but does nothing below realWorkLevel, where the command's Cost charges for the work in
 // advance.
