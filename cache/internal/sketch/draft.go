@@ -41,6 +41,7 @@ func NewDraft(c *module.Call, v module.Value, size int) *Draft {
 	return &Draft{b: b}
 }
 
+func (d *Draft) Exists() bool           { return len(d.b) > 0 }
 func (d *Draft) Len() int               { return len(d.b) }
 func (d *Draft) Bytes() []byte          { return d.b }
 func (d *Draft) At(offset int) []byte   { return d.b[offset:] }

@@ -29,7 +29,7 @@ func ViewOf(c *module.Call, v module.Value) View {
 
 // refresh must be called whenever the value may have moved.
 func (w *View) refresh() {
-	if w.head, w.writable = nil, 0; w.v.Len() > 0 {
+	if w.head, w.writable = nil, 0; w.v.Exists() {
 		w.head = w.v.At(0)
 	}
 }
@@ -86,11 +86,18 @@ func (w *View) Uint32(at int) uint32 { return le.Uint32(w.Slice(at, 4)) }
 
 // Write overwrites the bytes at an offset.
 func (w *View) Write(at int, p []byte) {
+	if w.writable == 0 {
+		w.editHead()
+	}
 	if at+len(p) <= w.writable {
 		copy(w.head[at:], p)
 		return
 	}
 	module.WriteAt(w.v, p, at)
+	w.editHead()
+}
+
+func (w *View) editHead() {
 	w.head = w.v.Edit(0)
 	w.writable = len(w.head)
 }
