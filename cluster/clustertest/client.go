@@ -72,7 +72,14 @@ func (w *World) newClient(name string, s script) *client {
 }
 
 // rest waits until it is time for the next command.
-func (c *client) rest() { c.w.rest(c.w.Plan.Think, c.next) }
+func (c *client) rest() {
+	think := c.w.Plan.Think
+	switch c.script.(type) {
+	case *documenter, *meter: // they need many commands to get past creating their keys
+		think = min(think, 200*time.Millisecond)
+	}
+	c.w.rest(think, c.next)
+}
 
 // next begins the next command.
 func (c *client) next() {

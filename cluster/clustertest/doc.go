@@ -21,7 +21,8 @@
 // The replies to clients with keys of their own are predicted to the byte. The replies about shared keys must be
 // linearizable. Subscribers must get the messages of transactions and scripts in the order of their writes: see
 // announcers. They may lose their connections only for a cause: see disconnections. Writes and messages keep their
-// order in a pipeline: see orderer and outbox. delays.go limits the delay of messages. After the faults have ended, all
+// order in a pipeline: see orderer and outbox. No replica may lose a sample of a time series, or serve a stale
+// destination of its rule: see meter. delays.go limits the delay of messages. After the faults have ended, all
 // nodes must come to rest with the same topology, and each shard must have its wanted replicas and one leader.
 //
 // No node may set a replica aside unless a disk was set back. If that happens to several disks, most of the checks

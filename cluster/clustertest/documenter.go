@@ -1,26 +1,45 @@
 package clustertest
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"duva/cluster/node/nodetest"
-	"duva/resp"
 )
 
-// documenter is a client workload that modifies JSON documents and Bloom filters. Like packer, it does not check their
-// contents. At the end, however, all replicas must hold the same bytes, whether they ran the commands, replayed their
-// log or installed a snapshot.
+// documenter is a client workload that modifies JSON documents, Bloom filters and the types in topics. Like packer, it
+// does not check their contents. At the end, however, all replicas must hold the same bytes, whether they ran the
+// commands, replayed their log or installed a snapshot.
 type documenter struct {
 	w    *World
 	name string
+
+	queued [][]string // the rest of the present visit to a topic
+	behind [][]string // the commands that follow the present one in its transaction; nil: there is none
 }
 
 func (d *documenter) next() []string {
 	r := d.w.Rand
-	number := strconv.Itoa(r.IntN(400))
 	family := "{" + d.name + ":" + strconv.Itoa(r.IntN(3)) + "}"
+	if d.behind = nil; len(d.queued) == 0 && d.w.OneIn(2) {
+		d.queued = d.visit(topics[r.IntN(len(topics))], family)
+		if !d.w.OneIn(4) { // a client sends few commands in a run, so most visits are a single transaction
+			d.queued, d.behind = d.queued[:1], d.queued[1:]
+		}
+	}
+	if len(d.queued) == 0 {
+		return d.changeDocument(family)
+	}
+	args := d.queued[0]
+	d.queued = d.queued[1:]
+	return args
+}
+
+func (d *documenter) changeDocument(family string) []string {
+	r := d.w.Rand
+	number := strconv.Itoa(r.IntN(400))
 	if r.IntN(4) == 0 {
 		return d.changeFilter(family+"filter", number)
 	}
@@ -63,11 +82,16 @@ func (d *documenter) changeFilter(key, number string) []string {
 	}[d.w.Rand.IntN(5)]
 }
 
+// expectedError matches the errors for a key or rule that exists, or that has expired or been evicted.
+var expectedError = regexp.MustCompile(`(?i)doesn't exist|does not exist|not found|item exists|already`)
+
 func (d *documenter) replied(args []string, r nodetest.Reply) {
-	switch text := string(r.Raw); {
-	case r.Value.Kind != resp.KindError:
+	switch text := r.Value.Err(); {
+	case text == "":
 		d.w.sometimes("document or filter used")
-	case !strings.Contains(text, "key that doesn't exist") && !strings.Contains(text, "needs level 4"):
+	case d.w.belowLevel(text):
+		d.w.sometimes("type refused below its level")
+	case !expectedError.MatchString(text):
 		d.w.Failf("%s: the reply to %.100q is %.300q", d.name, strings.Join(args, " "), r.Raw)
 	}
 }

@@ -40,6 +40,16 @@ var exampleArguments = map[string]string{
 	"xclaim": "KEY 1 2 0 1", "xautoclaim": "KEY 1 2 0 0", "sort": "KEY STORE KEY", "sort_ro": "KEY GET {b}*",
 	"restore": "KEY 0 \x00\x01\x78\x09\x00\xf2\x72\xd7\x93\xe9\x6e\x2b\x61 REPLACE",
 
+	"cf.reserve": "{a}new 10", "cf.scandump": "KEY 0", "cf.loadchunk": "KEY 2 x", "cms.initbydim": "{a}new 1 1",
+	"cms.initbyprob": "{a}new 0.1 0.1", "topk.reserve": "{a}new 1", "tdigest.create": "{a}new",
+	"tdigest.trimmed_mean": "KEY 0 1",
+
+	"ts.add": "KEY 5 1", "ts.madd": "KEY 5 1 KEY 5 1", "ts.create": "{a}new", "ts.incrby": "KEY 1 TIMESTAMP 5",
+	"ts.decrby": "KEY 1 TIMESTAMP 5", "ts.createrule": "KEY KEY AGGREGATION sum 10", "ts.queryindex": "a=b",
+	"ts.mget": "FILTER a=b", "ts.mrange": "- + FILTER a=b", "ts.mrevrange": "- + FILTER a=b",
+
+	"vadd": "KEY VALUES 2 2 1 2", "vrange": "KEY - +", "arop": "KEY 0 1 SUM", "argrep": "KEY 0 1 EXACT 5",
+
 	"scan": "0 COUNT 1000", "swapdb": "0 1", "wait": "2 1000", "waitaof": "1 2 1000", "pubsub|numsub": "1",
 	"pubsub|shardnumsub": "1", "script|load": "return~2", "acl|setuser": "2", "client|kill": "ID 1",
 	"function|load": "REPLACE " + exampleLibrary + "--", "config|set": "maxmemory-policy noeviction",
@@ -61,7 +71,10 @@ var exampleValues = map[string][]string{
 	"string": {"SET KEY 5"}, "bitmap": {"SET KEY 5"}, "hash": {"HSET KEY 1 5"}, "set": {"SADD KEY 1"},
 	"sorted-set": {"ZADD KEY 1 1"}, "geo": {"GEOADD KEY 1 1 1"}, "hyperloglog": {"PFADD KEY 1"},
 	"bloom": {"BF.ADD KEY 2"}, "json": {`JSON.SET KEY $ {"a":[1,2],"b":true,"n":2,"s":"x"}`},
-	"stream": {"XADD KEY 1 a b", "XGROUP CREATE KEY 1 0", "XREADGROUP GROUP 1 1 STREAMS KEY >", "XADD KEY 2 a b"},
+	"cuckoo": {"CF.ADD KEY 1"}, "cms": {"CMS.INITBYDIM KEY 9 2", "CMS.INCRBY KEY 1 5"},
+	"topk": {"TOPK.RESERVE KEY 2", "TOPK.ADD KEY 1"}, "tdigest": {"TDIGEST.CREATE KEY", "TDIGEST.ADD KEY 1 2"},
+	"timeseries": {"TS.ADD KEY 1 5 LABELS a b"}, "vectorset": {"VADD KEY VALUES 2 1 2 1"}, "array": {"ARSET KEY 1 5"},
+	"stream":     {"XADD KEY 1 a b", "XGROUP CREATE KEY 1 0", "XREADGROUP GROUP 1 1 STREAMS KEY >", "XADD KEY 2 a b"},
 }
 
 var (

@@ -101,7 +101,7 @@ type trialResult struct{ reply, found, left string }
 var (
 	// varyingReplies describe nodes, times or chance. Like those for one node, they only have to succeed or fail alike.
 	varyingReplies = regexp.MustCompile(`^(randomkey|client\|list|xinfo\|consumers|sentinel\|.*|` +
-		`cluster\|(members|nodes))$`)
+		`cluster\|(members|nodes)|ft\.profile)$`)
 	errorReply = regexp.MustCompile(`^\[?-[A-Z]+`)
 	costs      = regexp.MustCompile(`\+\w+_(time|mb) "[^"]*"`) // of a search or an index
 	quoted     = regexp.MustCompile(`"[^"]*"`)
@@ -114,7 +114,9 @@ func (tr trial) judge(before, after trialResult, listed *regexp.Regexp) string {
 	if covers == trait.ThisNode || varyingReplies.MatchString(tr.row.Name) {
 		want, got = errorReply.FindString(want), errorReply.FindString(got)
 	}
-	unprepared := slices.Contains([]string{"bf.loadchunk", "restore-parts", "object|freq", "origin|sync"}, tr.row.Name)
+	unprepared := slices.Contains([]string{
+		"bf.loadchunk", "restore-parts", "object|freq", "origin|sync", "ts.deleterule",
+	}, tr.row.Name)
 	mustWork := len(tr.keys) > 0 && !tr.scattered && tr.row.Name != "sort_ro" // its example has a pattern
 	switch {
 	case mustWork && !unprepared && tr.way == directly && errorReply.MatchString(before.reply):
@@ -202,6 +204,9 @@ func (o observer) prepare(tr trial) {
 			"FUNCTION LOAD REPLACE "+exampleLibrary,
 			"FT.CREATE 1 SCHEMA n NUMERIC t TAG v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
 			"FT.ALIASADD old 1", "HSET a n 1 t a v 1111", "HSET b n 2 t b v 111A", "HSET c n 3 t c v 111B")
+	}
+	if len(tr.keys) == 0 && tr.row.Group == "timeseries" {
+		commands = append(commands, "TS.ADD {a}s 1 5 LABELS a b", "TS.ADD {b}s 1 6 LABELS a b")
 	}
 	creation, known := exampleValues[tr.row.Group]
 	if !known {

@@ -46,6 +46,9 @@ func (c *client) drawForm(args []string) (f form) {
 	if b, ok := c.script.(*banker); ok {
 		return form{behind: b.behind}
 	}
+	if d, ok := c.script.(*documenter); ok && d.behind != nil {
+		return form{behind: d.behind}
+	}
 	if !w.Plan.Scripts || !w.OneIn(3) {
 		return f
 	}

@@ -65,7 +65,8 @@ type Plan struct {
 	Jobbers                 int  // clients that push elements or wait for them; none beside hoarders
 	Consumers               int  // clients that add entries to a stream, or consume them as a group; none beside hoarders
 	Packers                 int  // clients with lists, hashes, sets and sorted sets
-	Documenters             int  // clients with JSON documents and Bloom filters
+	Documenters             int  // clients with JSON documents and the other types beyond the classic ones
+	Meter                   bool // a client appends to a time series with a compaction rule
 	Scripts                 bool // clients send a third of their commands as scripts
 	Rows                    int  // keys that live in a database behind the cluster
 	Follow                  bool // the database reports its changes
@@ -147,9 +148,6 @@ func DrawPlan(w *nodetest.World) Plan {
 	if w.Seed()%2 == 0 && p.Hoarders == 0 {
 		p.Packers = 1
 	}
-	if w.Seed()%3 == 1 && p.Hoarders == 0 {
-		p.Documenters = 1
-	}
 	if w.Seed()%3 == 0 && p.Hoarders == 0 {
 		p.Jobbers = 5
 	}
@@ -165,10 +163,14 @@ func DrawPlan(w *nodetest.World) Plan {
 	p.Corrupts = w.Seed()%11 < 3
 	p.Compresses = true
 	p.Upgrades = w.Seed()%19 < 4
+	if w.Seed()%3 == 1 || p.Upgrades || p.Hoarders > 0 {
+		p.Documenters = 1
+	}
 	p.drawSpread(w.Seed())
 	if p.Reads == "lease" && w.Seed()%17 > 2 { // a leader treats both alike
 		p.Reads = leaseAll
 	}
+	p.Meter = w.Seed()%3 == 2 || p.Reads == leaseAll
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
 	}
@@ -396,7 +398,11 @@ func (w *World) run() {
 	}
 	for i := range w.Plan.Documenters {
 		name := "documenter" + strconv.Itoa(i)
-		w.newClient(name, &documenter{w, name})
+		w.newClient(name, &documenter{w: w, name: name})
+	}
+	var meter *meter
+	if w.Plan.Meter && w.Plan.Memory == nil && !w.Plan.Reckless && !w.Plan.Flushes {
+		meter = w.newMeter()
 	}
 	for i := range w.Plan.Rows {
 		w.newClient("writer of "+w.rows.keys()[i], w.rows.writer(w.rows.keys()[i]))
@@ -478,6 +484,9 @@ func (w *World) run() {
 	}
 	if w.Plan.Incrementers > 0 && !w.Failed() {
 		w.checkIncrements()
+	}
+	if meter != nil && !w.Failed() {
+		meter.check()
 	}
 	if w.Plan.Jobbers > 0 && !w.Failed() {
 		jobs.CheckLists(w.jobsIn)
