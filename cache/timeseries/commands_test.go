@@ -91,6 +91,14 @@ func TestCommands(t *testing.T) {
 	}
 }
 
+func TestDoublesInRESP3(t *testing.T) {
+	s := newServer(t)
+	s.Proto = 3
+	s.script(`
+		ADD k 1 0.5; MADD k 2 -12.25 k 3 1e17 k 4 1e22 k 5 nan
+		RANGE k - + -> :1 ,0.5 *2 :2 ,-12.25 *2 :3 ,100000000000000000 *2 :4 ,1e+22 *2 :5 ,nan .`)
+}
+
 func TestAWriteDropsAnInvalidRule(t *testing.T) {
 	s := newServer(t)
 	s.must("CREATE a; CREATE b; CREATERULE a b AGGREGATION sum 10; ADD a 1 1")

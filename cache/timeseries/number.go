@@ -38,10 +38,14 @@ func appendValueReply(dst []byte, v float64, proto int8) []byte {
 		kind = ','
 	}
 	dst, ok := appendShort(append(dst, kind), v)
-	if !ok && proto == 3 {
-		dst = resp.AppendDouble(dst, v)
-	} else if !ok {
+	switch {
+	case ok:
+	case proto != 3:
 		dst = appendValue(dst, v)
+	case 1<<52 <= math.Abs(v) && math.Abs(v) <= 1<<62: // Redis 8.8 writes all digits of these whole numbers
+		dst = strconv.AppendInt(dst, int64(v), 10)
+	default:
+		dst = resp.AppendDouble(dst, v)
 	}
 	return append(dst, '\r', '\n')
 }
