@@ -67,6 +67,9 @@ func (m *mapCall) end() {
 // Find implements module.Maps.
 func (m *mapCall) Find(key int, t *module.MapType) (module.MapValue, bool) {
 	c := m.c
+	if !m.peeks {
+		m.s.reach(c, key)
+	}
 	k, it, found := &c.Keys[key], item{}, false
 	if m.peeks || c.Cmd.Flags&Write != 0 {
 		if it, found = m.s.find(c, k); found && !m.peeks {
@@ -144,6 +147,7 @@ type mapValue struct {
 
 	it     item            // zero if the key does not exist; use it through mapValue.item
 	stored types.Container // aliases the stored value
+	head   []byte          // the head in stored, or nil if it has to be looked up
 	stale  bool            // it and stored must be found again
 	edited bool            // beginEdit has notified the watcher
 
@@ -160,13 +164,14 @@ func (v *mapValue) init(k *Key, it item, t *module.MapType) bool {
 	if !it.ok() {
 		return true
 	}
-	tag, _ := v.stored.AsMap().Last()
+	var tag []byte
+	tag, v.head = v.stored.AsMap().Last()
 	return len(tag) > 0 && module.MapNumber(tag[0]) == t.Number
 }
 
 // load opens the stored value.
 func (v *mapValue) load() {
-	if v.it.ok() {
+	if v.head = nil; v.it.ok() {
 		st := v.it.d.st
 		st.containers.OpenMap(&v.stored, st.value(v.it.s))
 	} else {
@@ -196,10 +201,10 @@ func (v *mapValue) Exists() bool { return v.item().ok() }
 func (v *mapValue) Key() []byte  { return v.k.Bytes }
 
 func (v *mapValue) Head() []byte {
-	if !v.Exists() {
-		return nil
+	if v.Exists() && v.head == nil {
+		v.head = module.Head(v.stored.AsMap())
 	}
-	return module.Head(v.stored.AsMap())
+	return v.head
 }
 
 func (v *mapValue) Map() *types.Map {
@@ -226,7 +231,12 @@ func (v *mapValue) beginEdit() *types.Map {
 	return v.stored.AsMap()
 }
 
-func (v *mapValue) EditHead() []byte { return v.beginEdit().EditLast() }
+func (v *mapValue) EditHead() []byte {
+	if m := v.beginEdit(); v.head == nil || m.Shared() {
+		v.head = m.EditLast()
+	}
+	return v.head
+}
 
 func (v *mapValue) Edit(k uint64, name []byte) []byte {
 	if v.item(); !v.edited {
@@ -235,6 +245,7 @@ func (v *mapValue) Edit(k uint64, name []byte) []byte {
 		}
 	}
 	value, _ := v.beginEdit().Edit(k, name)
+	v.head = nil // its leaf may have moved
 	return value
 }
 

@@ -29,6 +29,10 @@ type Maps interface {
 	Scripted() bool
 }
 
+// KeysPerStage is the number of keys that the keyspace prefetches together. A command that has more must call Find for
+// each multiple of it, which prefetches the next ones and frees the memory that its changes have left behind.
+const KeysPerStage = 32
+
 // MapValue is the value of a key. Slices from it or from its map are valid until the next change to any key or the next
 // Pause. A change preserves the key's TTL, keeps the old content for dumps and scans that still need it, and notifies
 // clients that watch or cache the key.

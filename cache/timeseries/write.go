@@ -1,6 +1,7 @@
 package timeseries
 
 import (
+	"bytes"
 	"cmp"
 
 	"duva/cache/module"
@@ -124,8 +125,12 @@ func MAdd(c *module.MapCall) {
 	}
 	c.Reply.Array(len(args) / 3)
 	w := writer{MapCall: c}
+	var v module.MapValue
+	var isSeries bool
 	for key := range len(args) / 3 {
-		v, isSeries := c.Find(key, Type)
+		if key%module.KeysPerStage == 0 || !bytes.Equal(args[3*key], args[3*key-3]) {
+			v, isSeries = c.Find(key, Type)
+		}
 		s, fault := parseSample(c, args[3*key+1:])
 		if !failed(c, fault) && !failed(c, faultIf(!isSeries || !v.Exists(), errNotSeries)) {
 			w.add(key, v, s, PolicyUnset, module.ModuleEvent, "ts.add")

@@ -27,6 +27,9 @@ func (m *Map) LastKey() uint64 {
 	return key(leaf, m.width, count(leaf)-1)
 }
 
+// Shared reports whether a view or a draft may need the map's blocks. If not, the value from Last may be modified.
+func (m *Map) Shared() bool { return m.view != nil || m.newest() != nil }
+
 // EditLast returns the value of the last entry, for a caller that changes its bytes.
 func (m *Map) EditLast() []byte {
 	_, value := lastPair(m.edit(m.lastLeaf()))
