@@ -32,7 +32,8 @@
 //
 // # Files
 //
-//	the session               session.go parses and admits; commands.go has HELLO, SELECT and CLIENT; lolwut.go
+//	the session               session.go parses and admits; commands.go has HELLO, SELECT and CLIENT; lolwut.go;
+//	                          version.go has the Redis version that the server reports
 //	names of commands         names.go has aliases, rename-command, and the commands of Redis that are left out
 //	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go saves round trips;
 //	                          round_publish.go has messages, also of transactions; sharing.go joins clients; sizes.go
@@ -47,7 +48,7 @@
 //	scripts that scan         divide_sweep.go, divide_sweep_single.go
 //	divided transactions      divide_txn.go plans and joins the parts; divide_txn_part.go runs one
 //	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
-//	                          search.go
+//	                          search.go; labels.go has queries over time series
 //	splits                    split.go follows a shard to its children; readmit.go admits commands again;
 //	                          split_example.go finds two keys that a split would separate
 //	client-side caching       tracking.go
