@@ -142,7 +142,9 @@ func (l *loader) accumulator(g Aggregator, start int64) (a Accumulator) {
 	a.numbers = int64(oneIf(l.since(hasSamplesVersion, 1) != 0))
 	switch g {
 	case Min, Max, Range:
-		if a.max, a.min = l.Double(), l.Double(); a.max < a.min {
+		// Redis updates only the bounds that the aggregator needs.
+		if a.max, a.min = l.Double(), l.Double(); l.Version < hasSamplesVersion && a.max < a.min &&
+			(g == Range || g == Min && a.min == math.MaxFloat64 || g == Max && a.max == -math.MaxFloat64) {
 			a.numbers = 0
 		}
 		if l.Version < alignmentVersion {

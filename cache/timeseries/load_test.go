@@ -44,18 +44,19 @@ func (f fields) when(condition bool, more fields) fields {
 	return f
 }
 
-// fileOf returns a series with the samples 10 1.5 and 13 2.5, and four rules whose open bucket has both.
+// fileOf returns a series with the samples 10 1.5 and 13 2.5, and five rules whose open bucket has both.
 func fileOf(version int) *rdb.Module {
 	var none fields
 	f := none.texts("old name").uints(0, 64).when(version >= 1, none.uints(compressedChunks)).
 		when(version >= 2, none.uints(13).doubles(2.5).uints(2)).when(version >= 3, none.uints(uint64(PolicyMax))).
-		when(version >= 2, none.uints(0)).when(version >= 8, none.uints(0).doubles(0)).uints(1).texts("site", "elm").uints(4)
+		when(version >= 2, none.uints(0)).when(version >= 8, none.uints(0).doubles(0)).uints(1).texts("site", "elm").uints(5)
 	rule := func(g Aggregator) fields {
 		return none.texts(g.String()).uints(10).when(version >= 6, none.uints(0)).uints(uint64(g), 10).when(version >= 9, none.uints(1))
 	}
 	f = slices.Concat(f,
 		rule(Sum).doubles(4).when(3 <= version && version <= 6, none.uints(0)),
 		rule(Range).doubles(2.5, 1.5).when(version <= 5, none.texts("\x00")),
+		rule(Min).doubles(-math.MaxFloat64, 1.5).when(version <= 5, none.texts("\x00")),
 		rule(Avg).doubles(4, 2).when(version >= 4, none.uints(0)),
 		rule(First).doubles(1.5).when(version >= 3, none.uints(0)))
 	if version < 2 {
@@ -74,7 +75,7 @@ func TestAllVersionsLoad(t *testing.T) {
 		s := newServer(t)
 		require.NoError(t, s.Restore("k", Type, fileOf(version)), version)
 		s.script(`RANGE k - + -> *2 *2 :10 +1.5 *2 :13 +2.5 .`)
-		for name, want := range map[string]float64{"sum": 4, "range": 1, "avg": 2, "first": 1.5} {
+		for name, want := range map[string]float64{"sum": 4, "range": 1, "min": 1.5, "avg": 2, "first": 1.5} {
 			got, _ := Open(s.value("k").Map()).OpenBucket([]byte(name))
 			assert.Equal(t, Sample{10, want}, got, "%s in version %d", name, version)
 		}
