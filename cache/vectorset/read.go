@@ -236,13 +236,15 @@ func RandomMember(c *module.MapCall) {
 		c.Reply.Null()
 	}
 	bounded := min(n, math.MaxInt64>>4) // so that the following products don't overflow
+	if c.Reply.Expect(int64(bounded * len("$0\r\n\r\n"))); c.Reply.Over() {
+		return
+	}
 	finish(c, v, bounded*lookupWork, func(scan *module.Scan) {
 		s.m = scan.Map
-		scan.Reply.Expect(int64(bounded * len("$0\r\n\r\n")))
 		for i := 0; i < n && !scan.Reply.Over(); i++ {
 			name, _ := s.at(d.next())
 			scan.Reply.Bulk(name)
-			scan.Pause(lookupWork + len(name)/bytesPerWork)
+			scan.Send(lookupWork + len(name)/bytesPerWork)
 		}
 	})
 }

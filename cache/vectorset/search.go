@@ -80,15 +80,25 @@ func (q *search) release() {
 	}
 }
 
-// maxSuggested limits the count of a search that uses the index, which sorts its matches in one step.
-const maxSuggested = 4096
+const (
+	// maxSuggested limits the count of a search that uses the index, which sorts its matches in one step.
+	maxSuggested = 4096
+
+	// For an exact search of smaller records, the index suggests so many slots that reading all in order is faster.
+	minExactBytes = 1000
+)
+
+func (q *search) indexPays() bool {
+	return q.index != nil && q.count <= min(q.index.covered/8, maxSuggested) &&
+		(!q.exact || q.set.recordBytes() >= minExactBytes)
+}
 
 // start begins the search, after probe.from has been filled.
 func (q *search) start(c criteria) {
 	q.probe.prepare()
 	q.criteria, q.phase, q.best, q.next, q.rejected = c, scanning, q.best[:0], 0, 0
 	q.count = min(q.count, q.set.count)
-	if q.index == nil || q.count > min(q.index.covered/8, maxSuggested) {
+	if !q.indexPays() {
 		return
 	}
 	if q.callbacks.Measure == nil {
