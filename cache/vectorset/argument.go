@@ -80,3 +80,9 @@ func reserve(buffer *[]byte, n int) []byte {
 	*buffer = slices.Grow(*buffer, n)[:start+n]
 	return (*buffer)[start : start+n : start+n]
 }
+
+func reserveZeros(buffer *[]byte, n int) []byte {
+	b := reserve(buffer, n)
+	clear(b)
+	return b
+}

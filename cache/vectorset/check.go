@@ -60,7 +60,7 @@ func check(m *types.Map, pause module.Pause) error {
 }
 
 func (s *set) validPage(i int, page []byte) bool {
-	if len(page) != min(s.count-i*s.perPage(), s.perPage())*s.recordBytes() {
+	if len(page) != s.pageLength(pageKeys+uint64(i)) {
 		return false
 	}
 	for r := range slices.Chunk(page, s.recordBytes()) {

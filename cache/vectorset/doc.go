@@ -10,7 +10,7 @@
 //	the name's first bits   name   slot (4)                                     one per element, so its rank is the name's
 //	elementKeys + slot             length of the name (varint), name, attributes
 //	rowKeys + row                  float32s                                     only for a projection loaded from a file
-//	pageKeys + page                records: norm (4), range (4), components     every page but the last is full
+//	pageKeys + page                records: norm (4), range (4), components     see header.pageLength
 //	module.HeadKey                 see header
 //
 // A record is the only copy of its vector. Pages keep the tree that a search descends small enough for the CPU's cache,

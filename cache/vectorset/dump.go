@@ -211,7 +211,9 @@ func (l *loader) readElement(slot int) error {
 	l.b.Add(nameKey(l.name), l.name, encoded[:])
 	l.b.Add(elementKeys+uint64(slot), nil, l.entry)
 	if n := l.perPage(); slot%n == n-1 || slot == l.count-1 {
-		l.b.Add(pageKeys+uint64(slot/n), nil, l.page)
+		k := pageKeys + uint64(slot/n)
+		reserveZeros(&l.page, l.pageLength(k)-len(l.page))
+		l.b.Add(k, nil, l.page)
 		l.page = l.page[:0]
 	}
 	l.pause(4*lookupWork + (len(l.entry)+4*l.recordBytes())/bytesPerWork)

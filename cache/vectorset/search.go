@@ -230,7 +230,8 @@ func (q *search) scan() {
 		return
 	}
 	first, size := q.next, q.set.recordBytes()
-	for page := q.set.records(first); len(page) > 0 && q.work < stepWork; page = page[size:] {
+	page := q.set.records(first)
+	for ; len(page) > 0 && q.next < q.set.count && q.work < stepWork; page = page[size:] {
 		q.compare(uint32(q.next), page[:size])
 		q.next++
 	}

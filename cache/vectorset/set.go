@@ -68,6 +68,17 @@ func (h *header) marshal() (b [headerBytes]byte) {
 // perPage returns the number of records in a full page.
 func (h *header) perPage() int { return max(pageBytes/h.recordBytes(), 1) }
 
+// pageLength returns the bytes of a page, which are 0 if the set doesn't reach it. The last page is padded with zeros, so
+// that few writes have to resize it. The first one is not, so that small sets stay small.
+func (h *header) pageLength(page uint64) int {
+	full, before := h.perPage(), int(page-pageKeys)
+	n := max(h.count-before*full, 0)
+	if step := (full + 3) / 4; before > 0 {
+		n = (n + step - 1) / step * step
+	}
+	return min(n, full) * h.recordBytes()
+}
+
 // set gives access to the elements of a value. Slices from its methods are valid until the next change or pause.
 type set struct {
 	header
@@ -129,7 +140,7 @@ func (s *set) locate(slot int) (page uint64, offset int) {
 	return pageKeys + uint64(slot/n), slot % n * s.recordBytes()
 }
 
-// records returns the records from a slot to the end of its page.
+// records returns the records from a slot to the end of its page, which may include padding.
 func (s *set) records(slot int) []byte {
 	k, offset := s.locate(slot)
 	page, _ := s.m.Get(k, nil)
@@ -152,15 +163,19 @@ func (s *set) add(name, attributes []byte, r record, buffer *[]byte) {
 	s.m.Set(nameKey(name), name, slot[:])
 	s.putElement(s.count, name, attributes, buffer)
 	k, offset := s.locate(s.count)
-	if s.count++; offset == 0 {
-		s.m.Set(k, nil, r)
-		return
+	old := s.pageLength(k)
+	s.count++
+	switch length := s.pageLength(k); {
+	case offset == 0:
+		s.m.Set(k, nil, reserveZeros(buffer, length))
+	case length > old:
+		rank, _ := s.m.Rank(k, nil)
+		clear(s.m.Extend(rank, func(uint64, []byte, []byte) int { return length - old })[old:])
+		if k > pageKeys || s.count == s.perPage() {
+			s.m.Fit(rank)
+		}
 	}
-	rank, _ := s.m.Rank(k, nil)
-	copy(s.m.Extend(rank, func(uint64, []byte, []byte) int { return len(r) })[offset:], r)
-	if s.count%s.perPage() == 0 {
-		s.m.Fit(rank)
-	}
+	copy(s.editRecord(s.count-1), r)
 }
 
 // putElement writes a slot's name and attributes. The slot must not have attributes that s.attributed counts.
@@ -177,10 +192,10 @@ func (s *set) setAttributes(slot int, attributes []byte, buffer *[]byte) {
 	s.putElement(slot, name, attributes, buffer)
 }
 
-func (s *set) setRecord(slot int, r record) {
+func (s *set) editRecord(slot int) record {
 	k, offset := s.locate(slot)
 	page, _ := s.m.Edit(k, nil)
-	copy(page[offset:], r)
+	return page[offset:][:s.recordBytes()]
 }
 
 // remove deletes the element with the given name and slot, and moves the last element to that slot.
@@ -194,16 +209,18 @@ func (s *set) remove(name []byte, slot int, buffer *[]byte) {
 		moved, _ := s.element(last)
 		*buffer = append(append((*buffer)[:0], s.record(last)...), moved...)
 		r, moved, encoded := (*buffer)[:s.recordBytes()], (*buffer)[s.recordBytes():], encodeSlot(slot)
-		s.setRecord(slot, r)
+		copy(s.editRecord(slot), r)
 		s.m.Set(nameKey(moved), moved, encoded[:])
 		entry, _ := s.m.Get(elementKeys+uint64(last), nil)
 		s.m.Set(elementKeys+uint64(slot), nil, entry) // Set copies its arguments first
 	}
 	s.m.Delete(elementKeys+uint64(last), nil)
-	if k, offset := s.locate(last); offset == 0 {
+	clear(s.editRecord(last))
+	k, _ := s.locate(last)
+	page, _ := s.m.Get(k, nil)
+	if length := s.pageLength(k); length == 0 {
 		s.m.Delete(k, nil)
-	} else {
-		page, _ := s.m.Get(k, nil)
-		s.m.Set(k, nil, page[:offset])
+	} else if length < len(page) {
+		s.m.Set(k, nil, page[:length])
 	}
 }

@@ -128,7 +128,10 @@ func Add(c *module.MapCall) {
 	if s.m = v.Write(); !found {
 		slot = s.count
 		s.add(a.name, a.attributes, r, buffer)
-	} else if s.setRecord(slot, r); a.setsAttributes {
+	} else {
+		copy(s.editRecord(slot), r)
+	}
+	if found && a.setsAttributes {
 		s.setAttributes(slot, a.attributes, buffer)
 	}
 	s.storeHeader()
