@@ -6,10 +6,11 @@ import "duva/cache/vectorset"
 var vectorSetType = dataType{
 	maps: vectorset.Type, noun: "a vector set", level: 13, group: "vectorset", module: "vectorset", moduleVersion: 1,
 	commands: []Command{
-		{Name: "vadd", Arity: -5, Syntax: "key [REDUCE dim:integer] <FP32 blob|VALUES num:integer value:double [value:double ...]> " +
-			"element [CAS] [NOQUANT|Q8|BIN] [EF effort:integer] [SETATTR attributes] [M links:integer]",
+		{Name: "vadd", Arity: -5,
+			Syntax: "key [REDUCE dim:integer] <FP32 blob|VALUES num:integer value:double [value:double ...]> " +
+				"element [CAS] [NOQUANT|Q8|BIN] [EF effort:integer] [SETATTR attributes] [M links:integer]",
 			Flags: Write | DenyOOM, KeyAccess: "RW update", Run: mapRun(vectorset.Add), growth: mapGrowth(vectorset.AddGrowth),
-			Since: "8.0.0", Complexity: "O(D) for the vector, plus O(N*D/300) for the index, where D is the number of dimensions",
+			Since: "8.0.0", Complexity: "O(D) for each of the index's cells, where D is the number of dimensions",
 			Summary: "Adds an element to a vector set, or replaces its vector"},
 		{Name: "vcard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: mapRun(vectorset.Cardinality),
 			Traits: Brief, Since: "8.0.0", Complexity: "O(1)", Summary: "Returns the number of elements in a vector set"},
@@ -41,9 +42,10 @@ var vectorSetType = dataType{
 		{Name: "vsetattr", Syntax: "key element attributes", Flags: Write | Fast, KeyAccess: "RW update",
 			Run: mapRun(vectorset.SetAttributes), Traits: Brief, Since: "8.0.0", Complexity: "O(log(N))",
 			Summary: "Sets the attributes of an element of a vector set, or removes them if they are empty"},
-		{Name: "vsim", Arity: -4, Syntax: "key <ELE element|FP32 blob|VALUES num:integer value:double [value:double ...]> " +
-			"[WITHSCORES] [WITHATTRIBS] [COUNT count:integer] [EPSILON delta:double] [EF effort:integer] " +
-			"[FILTER expression] [FILTER-EF filter-effort:integer] [TRUTH] [NOTHREAD]",
+		{Name: "vsim", Arity: -4,
+			Syntax: "key <ELE element|FP32 blob|VALUES num:integer value:double [value:double ...]> " +
+				"[WITHSCORES] [WITHATTRIBS] [COUNT count:integer] [EPSILON delta:double] [EF effort:integer] " +
+				"[FILTER expression] [FILTER-EF filter-effort:integer] [TRUTH] [NOTHREAD]",
 			Flags: ReadOnly, KeyAccess: "RO access", Run: mapRun(vectorset.Similar),
 			Since: "8.0.0", Complexity: "O(N*D) at worst, where D is the number of dimensions",
 			Summary: "Returns the elements that are most similar to a vector or an element", Tips: "nondeterministic_output"},

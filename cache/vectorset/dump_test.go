@@ -31,8 +31,8 @@ const (
 
 func TestDumpDependsOnlyOnTheContents(t *testing.T) {
 	c := newClient(t)
-	for key, order := range map[string][]int{"a": rand.New(rand.NewPCG(1, 1)).Perm(100), "b": rand.New(rand.NewPCG(2, 2)).Perm(100)} {
-		for _, i := range order {
+	for seed, key := range []string{"a", "b"} {
+		for _, i := range rand.New(rand.NewPCG(uint64(seed), 1)).Perm(100) {
 			c.do("VADD", key, "FP32", blob(near(rand.New(rand.NewPCG(uint64(i), 0)), 20)), strconv.Itoa(i))
 		}
 		c.do("VREM", key, "50")

@@ -19,7 +19,8 @@ const (
 )
 
 func (c client) addRandom(key string, r *rand.Rand, name int) {
-	c.do("VADD", key, "FP32", blob(near(r, indexedDim)), strconv.Itoa(name), "NOQUANT", "SETATTR", `{"n":`+strconv.Itoa(name)+"}")
+	n := strconv.Itoa(name)
+	c.do("VADD", key, "FP32", blob(near(r, indexedDim)), n, "NOQUANT", "SETATTR", `{"n":`+n+"}")
 }
 
 // fill gives key the same elements on each call, and returns its index.
@@ -38,8 +39,8 @@ func TestIndexAgreesWithThePlainScan(t *testing.T) {
 	c := newClient(t)
 	c.fill("k")
 	for _, command := range []string{
-		"VSIM k ELE 1 WITHSCORES", "VSIM k ELE 2 TRUTH COUNT 50", "VSIM k ELE 3 COUNT 60 EPSILON 0.17", "VLINKS k 4 WITHSCORES",
-		"VSIM k ELE 5 FILTER .n%3==0", "VSIM k ELE 6 FILTER .n==500",
+		"VSIM k ELE 1 WITHSCORES", "VSIM k ELE 2 TRUTH COUNT 50", "VSIM k ELE 3 COUNT 60 EPSILON 0.17",
+		"VLINKS k 4 WITHSCORES", "VSIM k ELE 5 FILTER .n%3==0", "VSIM k ELE 6 FILTER .n==500",
 	} {
 		c.InScript = true
 		want := c.line(command)

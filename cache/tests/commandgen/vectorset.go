@@ -15,7 +15,8 @@ func init() {
 		fill: func(g *Generator, key string, elements []string) (commands []Command) {
 			quantization := g.pick("Q8", "Q8", "Q8", "NOQUANT", "BIN")
 			for _, name := range elements {
-				commands = append(commands, Command{"vadd", key, "FP32", g.vector(), name, quantization, "SETATTR", g.attributes()})
+				commands = append(commands,
+					Command{"vadd", key, "FP32", g.vector(), name, quantization, "SETATTR", g.attributes()})
 			}
 			return commands
 		},

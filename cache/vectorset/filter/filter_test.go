@@ -48,8 +48,8 @@ func TestAttributesNeedOnlyBeValidUpToTheField(t *testing.T) {
 
 func TestSyntaxErrors(t *testing.T) {
 	for _, expression := range []string{
-		"", " ", "1 >", "(1", "1)", "()", "1 2", "1 2 +", "* 1", "-.a", ".a.b", "1 !", "'open", "[1, 2", "[", "[.a]", "[1 2]",
-		"1..2", "word", ".", "1 = 1", "1 & 1", "\x00",
+		"", " ", "1 >", "(1", "1)", "()", "1 2", "1 2 +", "* 1", "-.a", ".a.b", "1 !", "'open", "[1, 2", "[", "[.a]",
+		"[1 2]", "1..2", "word", ".", "1 = 1", "1 & 1", "\x00",
 	} {
 		_, err := Compile([]byte(expression))
 		assert.ErrorContains(t, err, "syntax error in FILTER expression near: ", "%q", expression)

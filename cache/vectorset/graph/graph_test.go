@@ -107,7 +107,8 @@ func TestAShortSearchFindsTheNearestVectors(t *testing.T) {
 				similarities[i] = dot(query, vectors[i])
 			}
 			least := slices.Sorted(slices.Values(similarities))[n-k]
-			for _, node := range search(g, 30, func(a, b uint32) int { return cmp.Compare(similarities[b], similarities[a]) }) {
+			compare := func(a, b uint32) int { return cmp.Compare(similarities[b], similarities[a]) }
+			for _, node := range search(g, 30, compare) {
 				if similarities[node] >= least {
 					hits++
 				}
