@@ -191,11 +191,12 @@ func between(a, b Sample, t int64) Sample {
 
 func trapezoid(a, b Sample) float64 { return float64((a.Value + b.Value) * float64(b.Time-a.Time) / 2) }
 
-// addSummary adds a whole block if its summary has all that is needed, and reports whether it did.
+// addSummary adds a whole block if its summary has all that is needed, and reports whether it did. A summary lacks the
+// last number, but only one block per bucket matters for that, so findLast looks it up at the end.
 func (a *Accumulator) addSummary(n needs, k *block.Block) bool {
 	numbers := int64(k.Samples - k.NaNs)
 	if numbers > 0 {
-		if n&(needsLast|needsSpread|needsArea) != 0 || n&needsFirst != 0 && a.numbers == 0 ||
+		if n&(needsSpread|needsArea) != 0 || n&needsFirst != 0 && a.numbers == 0 ||
 			n&needsSum != 0 && !finite(a.sum+k.Sum) {
 			return false
 		}
@@ -205,11 +206,20 @@ func (a *Accumulator) addSummary(n needs, k *block.Block) bool {
 		if a.numbers == 0 || k.Max > a.max {
 			a.max = k.Max
 		}
-		a.sum += k.Sum
+		if a.sum += k.Sum; n&needsLast != 0 {
+			a.last = neighbor{Sample{k.Last, block.NaN}, true}
+		}
 	}
 	a.numbers += numbers
 	a.nans += int64(k.NaNs)
 	return true
+}
+
+// findLast completes addSummary.
+func (a *Accumulator) findLast(s Series, b *buffer) {
+	if !isNumber(a.last.Value) {
+		a.last = b.numberBefore(s, a.last.Time+1) // a sample in the tail follows the block, so this cannot overflow
+	}
 }
 
 // amend adds a late value, in place of old if that exists, without looking at the bucket's other samples. It leaves the

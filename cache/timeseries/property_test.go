@@ -147,7 +147,7 @@ func TestLongResultsMatchModel(t *testing.T) {
 	for i := range int64(keptValues + 20_000) {
 		tr.put(3*i + 50_000*(i/80_000))
 	}
-	for _, text := range []string{"- +", "7 + COUNT 80000", "- + AGGREGATION twa,last 7 EMPTY"} {
+	for _, text := range []string{"- +", "7 + COUNT 80000", "- + AGGREGATION twa,last 7 EMPTY", "5 + AGGREGATION first,last,avg 3000"} {
 		tr.compare("RANGE", text)
 		tr.compare("REVRANGE", text)
 	}

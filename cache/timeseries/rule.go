@@ -154,6 +154,7 @@ func (r rule) collect(s Series, bucket int64, b *buffer) (a Accumulator) {
 		a.addRun(needs, run, b.block.NaNs != 0)
 		return true
 	})
+	a.findLast(s, b)
 	return a
 }
 

@@ -327,7 +327,7 @@ func (st *stepper) closeBucket(next neighbor) bool {
 	if st.needs&needsArea != 0 && !next.exists {
 		next = st.following(min(st.limit, q.To))
 	}
-	if st.needs&needsLast != 0 && !st.acc.last.exists {
+	if st.acc.findLast(st.s, &st.lookup); st.needs&needsLast != 0 && !st.acc.last.exists {
 		st.blind++
 	}
 	st.out.Times = append(st.out.Times, q.timestamp(st.start))
