@@ -443,7 +443,7 @@ func (c *conn) runInput() {
 		for c.phase = between; more; more = c.client.Emit(c.out.get()) {
 			c.out.flush()
 			c.out.release() // thousands of clients may wait for one shard actor
-			if !c.client.Wait() {
+			if !c.client.Wait() || c.srv.overdue.Load() && c.client.InLongRead() {
 				c.end(errNodeStopped)
 				return
 			}
