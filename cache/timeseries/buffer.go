@@ -124,6 +124,11 @@ func (b *buffer) count(s Series, from, to int64) (n int64) {
 	return n
 }
 
+// hasSample reports whether a range of timestamps has a sample. It ignores retention.
+func (b *buffer) hasSample(s Series, from, to int64) bool {
+	return !b.read(s, from, to, never, func(run samples) bool { return run.len() == 0 })
+}
+
 // neighbor is the sample next to a bucket, if there is one.
 type neighbor struct {
 	Sample

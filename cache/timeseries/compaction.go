@@ -216,7 +216,7 @@ func (w *writer) update(destination module.MapValue, u update) {
 	case merges:
 		w.put(destination, destination.Head(), u.Sample, u.policy)
 	case amends:
-		if w.memory.count(Open(destination.Map()), u.Time, u.Time) > 0 {
+		if w.memory.hasSample(Open(destination.Map()), u.Time, u.Time) {
 			w.put(destination, destination.Head(), u.Sample, PolicyLast)
 		}
 	case erases:

@@ -142,10 +142,12 @@ func (e *editor) dropHidden(s Series) {
 	}
 }
 
-// erase removes the samples in a range of timestamps.
-func (e *editor) erase(s Series, from, to int64) {
+// erase removes the samples in a range of timestamps, and returns the number of visible ones.
+func (e *editor) erase(s Series, from, to int64) int64 {
 	e.dropHidden(s)
+	before := s.head().samples()
 	e.removeRange(s, from, to)
+	return before - s.head().samples()
 }
 
 func (e *editor) removeRange(s Series, from, to int64) {

@@ -86,6 +86,9 @@ func (h head) setOptions(o Options) {
 	h.setFlag(uncompressedFlag, o.Uncompressed)
 }
 
+// samples returns the number of stored samples, including hidden ones.
+func (h head) samples() int64 { return h.sealedSamples() + int64(h.tailSamples()) }
+
 // countSealed adds to the totals of the sealed blocks.
 func (h head) countSealed(samples, bytes int) {
 	putInteger(h[sealedSamplesAt:], h.sealedSamples()+int64(samples))

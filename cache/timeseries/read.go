@@ -151,7 +151,7 @@ func infoField(r *resp.Reply, name string, n int64) {
 func (b *buffer) describe(r *resp.Reply, s Series) {
 	h := s.head()
 	o, floor := h.options(), h.floor()
-	total := h.sealedSamples() + int64(h.tailSamples())
+	total := h.samples()
 	if floor > 0 {
 		total -= b.count(s, 0, floor-1)
 	}

@@ -26,7 +26,7 @@ func save(w *module.MapWriter, m *types.Map) {
 	defer memory.release()
 	o, floor := s.Options(), s.head().floor()
 	last, _ := s.Last()
-	total, chunks := s.head().sealedSamples()+int64(s.head().tailSamples()), s.chunks()
+	total, chunks := s.head().samples(), s.chunks()
 	if floor > 0 {
 		total -= memory.count(s, 0, floor-1)
 		s.eachBlock(0, floor-1, &memory.block, func(int) bool {

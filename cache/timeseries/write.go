@@ -286,10 +286,10 @@ func (w *writer) erase(v module.MapValue, from, to int64) int64 {
 		return 0
 	}
 	e := w.workspace()
-	n := e.count(Open(v.Map()), from, to)
-	if n > 0 {
-		e.erase(Open(v.Write()), from, to)
-		v.Close()
+	if !e.hasSample(Open(v.Map()), from, to) {
+		return 0
 	}
+	n := e.erase(Open(v.Write()), from, to)
+	v.Close()
 	return n
 }
