@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cache/internal/prefetch"
 	"duva/cache/json"
 	"duva/cache/search"
 	"duva/cache/types"
@@ -398,6 +399,21 @@ func (s *indexSource) Expect(keys [][]byte) {
 	}
 	if w != nil {
 		w.walk()
+	}
+}
+
+// ExpectWhole loads a line from each memory page of the values, so that their TLB misses overlap.
+func (s *indexSource) ExpectWhole(keys [][]byte) {
+	const stride, maxBytes = 2 << 10, 16 << 10
+	s.Expect(keys)
+	for _, key := range keys {
+		k := s.space.layout.Key(key)
+		if it := s.space.locate(0, &k); it.ok() && !it.d.st.compressed(it.s) {
+			value := it.d.st.value(it.s)
+			for at := min(len(value), maxBytes) - 1; at > 0; at -= stride {
+				prefetch.Value(&value[at])
+			}
+		}
 	}
 }
 

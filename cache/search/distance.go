@@ -3,6 +3,7 @@ package search
 import (
 	"slices"
 
+	"duva/cache/internal/prefetch"
 	"duva/cache/vector"
 )
 
@@ -39,6 +40,7 @@ func (s *Search) measure(c *vectorClause, doc uint32) (distance float32, found b
 		if !ok {
 			return 0, false
 		}
+		prefetch.Slice(blob)
 		f.vector.Type.Decode(r.components, blob)
 		return c.origin.Distance(r.components), true
 	}

@@ -13,6 +13,7 @@ import (
 type nearest struct {
 	clause   int
 	search   *vector.Search // nil once it is done
+	changes  uint64         // Index.changes at the start
 	capacity int
 
 	// keys remembers each document's key as of when the document was measured. Keys break ties between equal distances,
@@ -52,7 +53,7 @@ func (q *request) requiredRange(n *node) int {
 
 func (s *Search) newNearest(clause int) *nearest {
 	c := s.q.vectors[clause]
-	n := &nearest{clause: clause, search: c.idle}
+	n := &nearest{clause: clause, search: c.idle, changes: s.scan.index.changes}
 	if c.idle = nil; n.search == nil {
 		n.search = new(vector.Search)
 	}
@@ -124,7 +125,7 @@ func (s *Search) expect(n *nearest, docs []uint32) {
 	for i, doc := range docs {
 		n.expected[i] = x.key(doc)
 	}
-	s.scan.reader.Source.Expect(n.expected[:len(docs)])
+	s.scan.reader.Source.ExpectWhole(n.expected[:len(docs)])
 }
 
 func (s *Search) advanceNearest() {
@@ -135,7 +136,10 @@ func (s *Search) advanceNearest() {
 			s.takeMatches(n)
 		}
 	case len(n.matches) > 0:
-		s.visit(n.matches[0].ID)
+		// The probe saves measuring the document again, unless the index has changed.
+		m := n.matches[0]
+		s.scan.probes[n.clause] = probe{valid: true, doc: m.ID, changes: n.changes, distance: m.Distance, found: true}
+		s.visit(m.ID)
 		n.matches = n.matches[1:]
 	default:
 		s.scan.nearest = nil

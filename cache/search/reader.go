@@ -19,6 +19,8 @@ type Source interface {
 	Open(key []byte) Value
 	// Expect announces keys of one index that will be opened soon, so that their memory can be prefetched together.
 	Expect(keys [][]byte)
+	// ExpectWhole is like Expect, for values that will be read from end to end.
+	ExpectWhole(keys [][]byte)
 	// Field returns a hash field's value and its expiration time, which is 0 if it has none.
 	Field(name []byte) (value []byte, deadline int64, ok bool)
 	// EachField visits the fields of a hash until visit returns false.

@@ -48,6 +48,8 @@ func (h *hashes) Touch() {}
 
 func (h *hashes) Expect([][]byte) {}
 
+func (h *hashes) ExpectWhole([][]byte) {}
+
 const (
 	testSchema = "FT.CREATE i SCHEMA t TAG n NUMERIC w TEXT x TEXT SORTABLE v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_METRIC L2 g GEO"
 	testParams = " PARAMS 6 p ab k 2 word cat DIALECT 2"

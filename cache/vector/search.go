@@ -59,7 +59,7 @@ type queuedBlock struct {
 }
 
 const (
-	aheadBytes = 6 << 10   // how far ahead a scan prefetches
+	aheadBytes = 8 << 10   // how far ahead a scan prefetches
 	stepBytes  = 128 << 10 // the sketches that one step scans
 	stepTests  = 32        // the candidates that one step considers
 	stepPages  = 1024      // the pages that one step sweeps
