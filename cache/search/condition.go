@@ -206,9 +206,6 @@ type vectorClause struct {
 	radius float32
 	effort int    // how many candidates the search considers (EF_RUNTIME)
 	name   string // name of the distance in the reply; may be empty for a range
-
-	// idle is the search from the previous index, if there is one. It has already prepared the vector.
-	idle *vector.Search
 }
 
 // decode sets the clause's vector from blob, using the vector type of field f.

@@ -41,12 +41,10 @@ func (s *Search) measure(c *vectorClause, doc uint32) (distance float32, found b
 			return 0, false
 		}
 		prefetch.Slice(blob)
-		f.vector.Type.Decode(r.components, blob)
-		return c.origin.Distance(r.components), true
+		return c.origin.Distance(f.vector.Type.View(r.components, blob)), true
 	}
-	for ; len(data) > 0; data = data[4*f.vector.Dim:] {
-		vector.Float32.Decode(r.components, data)
-		if d := c.origin.Distance(r.components); !found || d < distance {
+	for blob := range slices.Chunk(data, 4*f.vector.Dim) {
+		if d := c.origin.Distance(vector.Float32.View(r.components, blob)); !found || d < distance {
 			distance, found = d, true
 		}
 	}

@@ -66,7 +66,7 @@ func NewIndex(d *Definition) *Index {
 	x := &Index{def: d, postings: make([]tree, len(d.fields)), vectors: make([]*vector.Index, len(d.fields))}
 	for i := range d.fields {
 		if f := &d.fields[i]; f.sketched() {
-			x.vectors[i] = vector.NewIndex(f.vector)
+			x.vectors[i] = f.newSketches()
 		}
 	}
 	return x

@@ -52,9 +52,9 @@ func (q *request) requiredRange(n *node) int {
 }
 
 func (s *Search) newNearest(clause int) *nearest {
-	c := s.q.vectors[clause]
-	n := &nearest{clause: clause, search: c.idle, changes: s.scan.index.changes}
-	if c.idle = nil; n.search == nil {
+	c, r := s.q.vectors[clause], s.scan.reader
+	n := &nearest{clause: clause, search: r.idle, changes: s.scan.index.changes}
+	if r.idle = nil; n.search == nil {
 		n.search = new(vector.Search)
 	}
 	q := vector.Query{Vector: c.vector, K: vector.All, Radius: c.radius, Mode: vector.Exact}
@@ -107,7 +107,7 @@ func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
 // effort converts EF_RUNTIME, which is usually 10, to vector.Query.Effort. A larger index needs more for the same
 // recall.
 func effort(efRuntime, documents int) int {
-	return min(max(efRuntime, 10), 1<<20) * max(15, documents/5000)
+	return min(max(efRuntime, 10), 1<<20) * max(15, documents/7000)
 }
 
 // expect prefetches what is needed to measure the distances of docs.
@@ -146,10 +146,16 @@ func (s *Search) advanceNearest() {
 	}
 }
 
-// takeMatches collects the result of n's search, and leaves the search for the next index.
+// keptMatches limits the memory that a Reader keeps after a search with a large K.
+const keptMatches = 1024
+
+// takeMatches collects the result of n's search, and leaves the search for the next scan.
 func (s *Search) takeMatches(n *nearest) {
 	n.matches = append(n.matches, n.search.Matches()...)
-	s.q.vectors[n.clause].idle, n.search = n.search, nil
+	if len(n.matches) <= keptMatches {
+		s.scan.reader.idle = n.search
+	}
+	n.search = nil
 	if len(n.matches) > 0 && len(n.matches) == n.capacity {
 		last := n.matches[n.capacity-1]
 		s.limitTo(hit{key: n.keys[last.ID], distance: last.Distance})

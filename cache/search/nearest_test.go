@@ -160,7 +160,7 @@ func TestVectorSearchesOpenFewKeysAndTheIndexHasNoCopy(t *testing.T) {
 	for i := range keys {
 		f.index.Update(&f.reader, f.write(i))
 	}
-	assert.Less(t, f.index.Bytes(), keys*(dim/4+150))
+	assert.Less(t, f.index.Bytes(), keys*(dim/4+200))
 	for _, query := range []string{"*=>[KNN 1 @v $q AS d]", "@v:[VECTOR_RANGE 0 $q]=>{$YIELD_DISTANCE_AS: d}"} {
 		f.keys.opened = 0
 		assert.Equal(t, []string{"7"}, f.find(t, query, f.keys.all["7"]["v"], func() {}))

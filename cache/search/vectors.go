@@ -25,6 +25,12 @@ func (f *field) sketched() bool { return f.typ == vectorField && (f.path == nil 
 // copied reports whether records hold a copy of the field's vectors. Otherwise the hash has the only one.
 func (f *field) copied() bool { return f.path != nil || f.vector.Dim <= maxCopiedDim }
 
+func (f *field) newSketches() *vector.Index {
+	spec := f.vector
+	spec.Detailed = true
+	return vector.NewIndex(spec)
+}
+
 func appendComponents(dst []byte, v []float32) []byte {
 	for _, x := range v {
 		dst = binary.LittleEndian.AppendUint32(dst, math.Float32bits(x))

@@ -24,7 +24,7 @@ func BenchmarkNearest(b *testing.B) {
 	require.NoError(b, err)
 	dim, all := *dimensions, make([]float32, len(file)/4)
 	Float32.Decode(all, file)
-	o := newOwner(Spec{Dim: dim, Metric: Cosine, Approximate: true})
+	o := newOwner(Spec{Dim: dim, Metric: Cosine, Approximate: true, Detailed: true})
 	for id := range uint32(len(all)/dim - queries) {
 		o.set(id, all[(queries+int(id))*dim:][:dim])
 	}

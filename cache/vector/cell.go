@@ -49,6 +49,7 @@ func (x *Index) open(center []float32) *cell {
 	p.set(center)
 	p.quantize(centerTop)
 	c := &cell{center: make([]int8, x.dim), scale: float32(p.scale)}
+	c.lists[resident].detailed = x.spec.Detailed
 	for i, component := range p.quantized {
 		c.center[i] = int8(component)
 	}

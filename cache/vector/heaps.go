@@ -10,6 +10,9 @@ type candidate struct {
 	id    uint32
 	bound float32 // the least distance that it is likely to have
 	visit int32   // for a vector, the number of cells that the search had entered when it found it
+
+	// suspect is 1 plus the vector's position in Search.suspects, or 0 if its bound cannot be refined further.
+	suspect int32
 }
 
 // candidates is a min-heap by bound, once heapify has been called.
@@ -28,6 +31,9 @@ func (h *candidates) pop() candidate {
 	}
 	return top
 }
+
+// replace removes the first candidate, and adds c.
+func (h candidates) replace(c candidate) { h.sink(0, c) }
 
 // sink stores c at position i or below.
 func (h candidates) sink(i int, c candidate) {
@@ -55,6 +61,7 @@ type nearest struct {
 	less    func(a, b uint32) bool
 	matches []Match // becomes a max-heap once there are k
 	limit   float32 // no further match is farther than this
+	final   bool    // matches is sorted
 }
 
 // offer keeps m if it is among the nearest so far, and reports whether it did.
@@ -79,8 +86,12 @@ func (n *nearest) offer(m Match) bool {
 	return true
 }
 
+// sorted returns the matches in order. It drops less, which may keep the owner's vectors alive.
 func (n *nearest) sorted() []Match {
-	slices.SortFunc(n.matches, n.compare)
+	if !n.final {
+		slices.SortFunc(n.matches, n.compare)
+		n.final, n.less = true, nil
+	}
 	return n.matches
 }
 

@@ -71,7 +71,11 @@ func (x *Index) Bytes() int {
 	}
 	cellBytes := int(unsafe.Sizeof(cell{})) + x.dim + lists*size/2
 	scratch := 6*(cap(x.point.rotated)+cap(x.residual.rotated)) + x.ranking.bytes() + 8*(cap(x.cells)+cap(x.all))
-	return int(unsafe.Sizeof(*x)) + x.ids.bytes() + x.sketches*size/lanes + len(x.all)*cellBytes + scratch
+	total := int(unsafe.Sizeof(*x)) + x.ids.bytes() + x.sketches*size/lanes + len(x.all)*cellBytes + scratch
+	if x.spec.Detailed && len(x.all) > 0 {
+		total += (x.Len() + len(x.all)*lanes/2) * detailBytes(x.dim)
+	}
+	return total
 }
 
 // Set adds or replaces a vector. It neither keeps nor changes v. load must already return the new vector.
@@ -232,9 +236,7 @@ func (x *Index) sketchWork() int { return 300 + 2*x.dim }
 
 // enter adds the sketch of x.point to a cell.
 func (x *Index) enter(id uint32, c *cell, r role) {
-	slot := c.lists[r].grow(id, x.dim)
-	b, lane := c.lists[r].at(slot)
-	b.write(lane, &x.point, c, x.spec.Metric)
+	slot := c.lists[r].add(id, &x.point, c, x.spec.Metric)
 	x.ids.move(id, r, place{c.number, uint32(slot)})
 	x.sketches++
 }

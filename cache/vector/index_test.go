@@ -20,7 +20,7 @@ func TestBytesFollowTheHeap(t *testing.T) {
 		return float64(stats.HeapAlloc)
 	}
 	const dim, count = 250, 4000
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: dim, Metric: L2})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: dim, Metric: L2, Detailed: true})
 	empty := o.Bytes()
 	for id := range uint32(count) {
 		o.keep(id, gaussian(r, dim))
@@ -59,7 +59,7 @@ func TestRestoredVectorsAreFoundBeforeAndAfterTidying(t *testing.T) {
 }
 
 func TestRenumberingKeepsTheSketches(t *testing.T) {
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true, Detailed: true})
 	o.hasGuests = true
 	for id := range uint32(800) {
 		o.set(id, gaussian(r, 8))

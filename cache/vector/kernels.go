@@ -41,12 +41,16 @@ type kernels struct {
 	// returns |r|², |r|₁ and scale·center·sign(r).
 	encode func(signs []byte, v []float32, center []int8, scale float32) (squared, absolute, along float32)
 
+	// encodeDetail computes r like encode, and writes the bits of t = sign(r - threshold·sign(r)) to bits. It returns
+	// r·t, scale·center·t and sign(r)·t.
+	encodeDetail func(bits []byte, v []float32, center []int8, scale, threshold float32) (rt, ct, st float32)
+
 	// tabulate writes 16 entries for every four components of q: bias + scale·(±q₀ ±q₁ ±q₂ ±q₃), rounded to even. Bit i
 	// of an entry's position negates qᵢ.
 	tabulate func(table []byte, q []float32, scale, bias float32)
 
-	// scan writes a lower bound on the distance of each vector in b to e.bounds, and returns a mask of those that are
-	// at most e.limit. It may prefetch next.
+	// scan sets e.bounds and e.products for the sketches in b, and returns a mask of those whose bounds are at most
+	// e.limit. It may prefetch next.
 	scan func(e *estimator, b, next *block) uint32
 }
 
@@ -54,7 +58,7 @@ type kernels struct {
 const width = 8
 
 var portable = kernels{
-	products, squares, dotBytes, widen, narrow, blend, magnitude, hadamard, mix, encode, tabulate, scan,
+	products, squares, dotBytes, widen, narrow, blend, magnitude, hadamard, mix, encode, encodeDetail, tabulate, scan,
 }
 
 // kernel holds the fastest loops that this CPU supports.
@@ -170,6 +174,25 @@ func encode(signs []byte, v []float32, center []int8, scale float32) (squared, a
 	return total(&sums[0]), total(&sums[1]), total(&sums[2])
 }
 
+func encodeDetail(bits []byte, v []float32, center []int8, scale, threshold float32) (rt, ct, st float32) {
+	var sums [3][width]float32
+	for i := 0; i < len(v); i += width {
+		var all uint32
+		for j, x := range (*[width]float32)(v[i:]) {
+			c := float32(scale * float32(center[i+j]))
+			r := x - c
+			s := math.Float32bits(r) >> 31
+			t := math.Float32bits(r-flip(threshold, s)) >> 31
+			all |= t << j
+			sums[0][j] += flip(r, t)
+			sums[1][j] += flip(c, t)
+			sums[2][j] += flip(1, s^t)
+		}
+		bits[i/width] = byte(all)
+	}
+	return total(&sums[0]), total(&sums[1]), total(&sums[2])
+}
+
 func tabulate(table []byte, q []float32, scale, bias float32) {
 	for i := 0; i < len(q); i += 4 {
 		x, entries := (*[4]float32)(q[i:]), (*[16]byte)(table[4*i:])
@@ -198,7 +221,7 @@ func (e *estimator) bound(b *block, sums *[lanes]uint16) (mask uint32) {
 	for lane := range lanes {
 		product := float32(float32(sums[column(lane)])*e.step) + e.base
 		d := (b.offset[lane] + e.offset) - float32(b.factor[lane]*product) - float32(b.spread[lane]*e.margin)
-		if e.bounds[lane] = d; d <= e.limit {
+		if e.bounds[lane], e.products[lane] = d, product; d <= e.limit {
 			mask |= 1 << lane
 		}
 	}

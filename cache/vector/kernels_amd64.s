@@ -345,6 +345,53 @@ loop:
 	VZEROUPPER
 	RET
 
+TEXT ·encodeDetailAVX2(SB), NOSPLIT, $0-92
+	MOVQ         bits_base+0(FP), DX
+	MOVQ         v_base+24(FP), SI
+	MOVQ         v_len+32(FP), CX
+	MOVQ         center_base+48(FP), DI
+	VBROADCASTSS scale+72(FP), Y13
+	VBROADCASTSS threshold+76(FP), Y12
+	FILL(0x3f800000, X11, Y11) // 1
+	FILL(0x80000000, X14, Y14)
+	VPXOR        Y0, Y0, Y0
+	VPXOR        Y1, Y1, Y1
+	VPXOR        Y2, Y2, Y2
+	XORL         AX, AX
+
+loop:
+	VPMOVSXBD (DI)(AX*1), Y3
+	VCVTDQ2PS Y3, Y3
+	VMULPS    Y13, Y3, Y3
+	VMOVUPS   (SI)(AX*4), Y4
+	VSUBPS    Y3, Y4, Y4
+	VANDPS    Y14, Y4, Y5 // s
+	VXORPS    Y5, Y12, Y6
+	VSUBPS    Y6, Y4, Y6
+	VMOVMSKPS Y6, BX
+	MOVB      BX, (DX)
+	VANDPS    Y14, Y6, Y6 // t
+	VXORPS    Y6, Y4, Y4
+	VXORPS    Y6, Y3, Y3
+	VXORPS    Y6, Y5, Y5
+	VXORPS    Y11, Y5, Y5
+	VADDPS    Y4, Y0, Y0
+	VADDPS    Y3, Y1, Y1
+	VADDPS    Y5, Y2, Y2
+	INCQ      DX
+	ADDQ      $8, AX
+	CMPQ      AX, CX
+	JLT       loop
+
+	TOTAL32(X0, Y0)
+	TOTAL32(X1, Y1)
+	TOTAL32(X2, Y2)
+	VMOVSS X0, rt+80(FP)
+	VMOVSS X1, ct+84(FP)
+	VMOVSS X2, st+88(FP)
+	VZEROUPPER
+	RET
+
 // TERM sets Y2 to a component of q, with the signs in y.
 #define TERM(i, y) \
 	VBROADCASTSS (4*i)(SI), Y2 \
@@ -415,6 +462,7 @@ loop:
 	VCVTDQ2PS Y2, Y2                            \
 	VMULPS    Y10, Y2, Y2                       \
 	VADDPS    Y11, Y2, Y2                       \
+	VMOVUPS   Y2, (estimator_products+32*i)(R8) \
 	VMULPS    (block_factor+32*i)(BX), Y2, Y2   \
 	VADDPS    (block_offset+32*i)(BX), Y12, Y3  \
 	VSUBPS    Y2, Y3, Y3                        \

@@ -29,11 +29,15 @@ func observe(spec Spec, count uint32) uint32 {
 	for _, c := range o.all {
 		e.enter(c, e.query.dot(c, c), spec.Metric)
 		for _, l := range c.lists {
-			for _, b := range l.blocks {
+			for i, b := range l.blocks {
 				mask := kernel.scan(e, b, b)
 				for lane, bound := range e.bounds {
-					if !math.IsNaN(float64(bound)) {
-						_ = binary.Write(sum, binary.LittleEndian, []uint32{mask, b.ids[lane], math.Float32bits(bound)})
+					if math.IsNaN(float64(bound)) {
+						continue
+					}
+					_ = binary.Write(sum, binary.LittleEndian, []uint32{mask, b.ids[lane], math.Float32bits(bound)})
+					if l.detailed {
+						_ = binary.Write(sum, binary.LittleEndian, e.refine(e.suspect(l.details[i], lane)))
 					}
 				}
 			}
@@ -51,8 +55,8 @@ func TestAllProcessorsComputeTheSameBits(t *testing.T) {
 	}{
 		{Spec{Dim: 1, Metric: L2}, 40, 0xc88b0539},
 		{Spec{Dim: 23, Metric: IP}, 600, 0x6a0f6494},
-		{Spec{Dim: 70, Metric: Cosine}, 600, 0x8f40391e},
-		{Spec{Dim: 384, Metric: L2}, 40, 0x14075721},
+		{Spec{Dim: 70, Metric: Cosine, Detailed: true}, 600, 0x099273a5},
+		{Spec{Dim: 384, Metric: L2, Detailed: true}, 40, 0x2ae48e59},
 		{Spec{Dim: 2100, Metric: Cosine}, 20, 0x73721c48},
 	} {
 		for _, kernel = range []kernels{portable, fastest()} {

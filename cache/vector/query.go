@@ -50,7 +50,7 @@ type Query struct {
 }
 
 // exactDeviations is the margin of an exact search.
-const exactDeviations = 6.5
+const exactDeviations = 6.6
 
 // deviations returns the margin for estimates, in standard deviations. With fewer than 2, a search misses the nearest
 // vector where many distances are almost equal.

@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"duva/cache/internal/prefetch"
 )
 
 // Search runs queries, one at a time, and reuses its memory. The zero value is ready for Start. No index refers to a
@@ -32,6 +34,7 @@ type Search struct {
 	visits, fruitful int32
 	tested, accepted int // calls of Query.Accept
 
+	suspects   []suspect
 	candidates candidates
 	comparing  bool     // candidates is a heap, and is emptied before anything else happens
 	considered []uint64 // a bit for each id that has been a candidate within the limit
@@ -54,19 +57,21 @@ const (
 )
 
 type queuedBlock struct {
-	block *block
+	block   *block
+	details *detail // nil if there are none
 	rankedCell
 }
 
 const (
 	aheadBytes = 8 << 10   // how far ahead a scan prefetches
 	stepBytes  = 128 << 10 // the sketches that one step scans
-	stepTests  = 32        // the candidates that one step considers
+	stepTests  = 64        // the candidates that one step considers
 	stepPages  = 1024      // the pages that one step sweeps
 
-	// minCompared is the number of candidates that a search collects before it compares them. With more, it measures
-	// fewer, because it starts with the most promising. But it scans with an outdated limit meanwhile.
-	minCompared = 2 * Batch
+	// A search collects candidates before it compares them. With many, it measures fewer and in fuller batches, because
+	// it starts with the most promising. But meanwhile it scans with an outdated limit, and cannot decide to stop.
+	fewCandidates  = 2 * Batch
+	manyCandidates = 16 * Batch
 )
 
 // Start begins a query, and abandons the previous one. The query's vector must not change until the search is done.
@@ -86,8 +91,9 @@ func (s *Search) Start(x *Index, q Query) {
 func (s *Search) release() {
 	clear(s.ranking.cells)
 	clear(s.queue[:cap(s.queue)])
-	s.index, s.query, s.stage, s.cell, s.comparing = nil, Query{}, finished, nil, false
-	s.ranking.cells, s.queue, s.at, s.candidates = s.ranking.cells[:0], s.queue[:0], 0, s.candidates[:0]
+	s.dropCandidates()
+	s.index, s.query, s.stage, s.cell = nil, Query{}, finished, nil
+	s.ranking.cells, s.queue, s.at = s.ranking.cells[:0], s.queue[:0], 0
 }
 
 // Done reports whether the search is complete.
@@ -159,18 +165,35 @@ func (s *Search) scan() (work int) {
 		if s.at+ahead >= len(s.queue) {
 			s.enqueue(ahead + 1)
 		}
-		b := s.queue[s.at].block
-		for mask := kernel.scan(e, b, s.queue[min(s.at+ahead, len(s.queue)-1)].block); mask != 0; mask &= mask - 1 {
-			lane := bits.TrailingZeros32(mask)
-			s.candidates = append(s.candidates, candidate{b.ids[lane], e.bounds[lane], s.visits})
-		}
+		s.scanBlock(&s.queue[s.at], s.queue[min(s.at+ahead, len(s.queue)-1)].block)
 		s.at++
 		work += size / 16
 	}
-	if len(s.candidates) >= minCompared {
+	enough := manyCandidates
+	if s.selective || e.limit == Anywhere {
+		enough = fewCandidates
+	}
+	if len(s.candidates) >= enough {
 		work += s.beginComparing()
 	}
 	return work
+}
+
+func (s *Search) scanBlock(q *queuedBlock, next *block) {
+	e := &s.estimator
+	for mask := kernel.scan(e, q.block, next); mask != 0; mask &= mask - 1 {
+		lane := bits.TrailingZeros32(mask)
+		c := candidate{id: q.block.ids[lane], bound: e.bounds[lane], visit: s.visits}
+		if q.details != nil {
+			suspect := e.suspect(q.details, lane)
+			if e.limit < Anywhere {
+				prefetch.Slice(suspect.detail.bytes(s.index.dim))
+			}
+			s.suspects = append(s.suspects, suspect)
+			c.suspect = int32(len(s.suspects))
+		}
+		s.candidates = append(s.candidates, c)
+	}
 }
 
 // enqueue adds the blocks of the nearest remaining cells to the queue, until at least n are waiting.
@@ -184,8 +207,12 @@ func (s *Search) enqueue(n int) {
 		}
 		for _, l := range lists {
 			s.queue = slices.Grow(s.queue, len(l.blocks))
-			for _, b := range l.blocks {
-				s.queue = append(s.queue, queuedBlock{b, near})
+			for i, b := range l.blocks {
+				queued := queuedBlock{block: b, rankedCell: near}
+				if l.detailed {
+					queued.details = l.details[i]
+				}
+				s.queue = append(s.queue, queued)
 			}
 		}
 	}
@@ -199,7 +226,7 @@ func (s *Search) exhausted() bool {
 	}
 	// A filter makes the matches farther and more scattered.
 	rarity := float64(s.tested+1) / float64(s.accepted+1)
-	patience *= min(rarity, 6+mul(math.Sqrt(rarity), 0.5))
+	patience *= min(rarity, 4.5+mul(math.Sqrt(rarity), 0.5))
 	if idle >= patience {
 		return true
 	}
@@ -214,7 +241,7 @@ func (s *Search) sweep() (work int) {
 		s.release()
 		return 0
 	}
-	for end := min(s.page+stepPages, len(d.pages)); s.page < end && len(s.candidates) < minCompared; s.page++ {
+	for end := min(s.page+stepPages, len(d.pages)); s.page < end && len(s.candidates) < fewCandidates; s.page++ {
 		mask := d.pages[s.page].used
 		if !s.plain {
 			mask = d.movedSince(s.page, s.start)
@@ -239,7 +266,9 @@ func (s *Search) compare() (work int) {
 	var visits [Batch]int32
 	n := 0
 	for tests := 0; n < Batch && tests < stepTests && s.promising(); tests++ {
-		if c := s.candidates.pop(); s.admits(c.id) {
+		if s.candidates[0].suspect != 0 {
+			work += s.refine()
+		} else if c := s.candidates.pop(); s.admits(c.id) {
 			s.ids[n], visits[n] = c.id, c.visit
 			n++
 		}
@@ -254,9 +283,25 @@ func (s *Search) compare() (work int) {
 		}
 	}
 	if !s.promising() {
-		s.candidates, s.comparing = s.candidates[:0], false
+		s.dropCandidates()
 	}
 	return work
+}
+
+// refine improves the bound of the most promising candidate.
+func (s *Search) refine() (work int) {
+	c := s.candidates[0]
+	if c.bound, c.suspect = s.estimator.refine(s.suspects[c.suspect-1]), 0; c.bound <= s.found.limit {
+		s.candidates.replace(c)
+	} else {
+		s.candidates.pop()
+	}
+	return s.index.dim / 12
+}
+
+func (s *Search) dropCandidates() {
+	clear(s.suspects)
+	s.suspects, s.candidates, s.comparing = s.suspects[:0], s.candidates[:0], false
 }
 
 // promising reports whether any candidate is within the limit.

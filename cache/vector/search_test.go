@@ -17,7 +17,7 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 		dims := []int{3, 64, 130}
 		for i := range shapes(r, 1) {
 			dim := dims[(i+n)%len(dims)]
-			shape, o := shapes(r, dim)[i], newOwner(Spec{Dim: dim, Metric: m, Approximate: true})
+			shape, o := shapes(r, dim)[i], newOwner(Spec{Dim: dim, Metric: m, Approximate: true, Detailed: i%2 == n%2})
 			for _, writes := range []int{10, 30, 1800} {
 				for range writes {
 					switch id := uint32(r.IntN(1500)); r.IntN(8) {
@@ -50,7 +50,7 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 
 func TestAVectorIsWithinRadiusZeroOfItself(t *testing.T) {
 	for _, m := range []Metric{Cosine, L2} {
-		r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 70, Metric: m})
+		r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 70, Metric: m, Detailed: true})
 		for id := range uint32(600) {
 			o.set(id, gaussian(r, 70))
 			require.Equal(t, []Match{{id, 0}}, o.find(Query{Vector: o.vectors[id], K: All}))
@@ -60,7 +60,7 @@ func TestAVectorIsWithinRadiusZeroOfItself(t *testing.T) {
 
 func TestASearchFindsEachLastingVectorOnceWhileOthersChange(t *testing.T) {
 	const lasting, all = 700, 2000
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true, Detailed: true})
 	for _, id := range r.Perm(all) {
 		o.restore(uint32(id), gaussian(r, 8))
 	}
@@ -106,7 +106,7 @@ func TestASearchSurvivesTheEmptyingOfItsIndex(t *testing.T) {
 }
 
 func TestAVectorThatCannotBeLoadedIsStillFound(t *testing.T) {
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 64, Metric: L2})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 64, Metric: L2, Detailed: true})
 	for id := range uint32(700) {
 		o.Set(id, o.keep(id, gaussian(r, 64)), func(id uint32, dst []float32) bool {
 			return id%3 != 0 && o.loader(id, dst)
@@ -138,6 +138,21 @@ func TestTheNearestVectorIsFoundInTightGroups(t *testing.T) {
 	}
 }
 
+func TestDetailsSpareMostDistances(t *testing.T) {
+	var measured [2]int
+	for i := range measured {
+		next, o := clusters(rand.New(rand.NewPCG(1, 1)), 256, 20, 2), newOwner(Spec{Dim: 256, Detailed: i == 1})
+		for id := range uint32(600) {
+			o.set(id, next())
+		}
+		for range 10 {
+			o.find(Query{Vector: next(), K: 1, Radius: Anywhere, Mode: Exact})
+		}
+		measured[i] = o.measured
+	}
+	assert.Less(t, measured[1], measured[0]/2)
+}
+
 func TestASelectiveSearchKeepsItsRecallAndSkipsMostCells(t *testing.T) {
 	simtest.Slow(t)
 	const dim, count, queries = 24, 16_000, 40
@@ -167,7 +182,7 @@ func TestASelectiveSearchKeepsItsRecallAndSkipsMostCells(t *testing.T) {
 }
 
 func TestASearchDoesNotAllocateOnceWarm(t *testing.T) {
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 64, Metric: L2})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 64, Metric: L2, Detailed: true})
 	for id := range uint32(700) {
 		o.set(id, gaussian(r, 64))
 	}

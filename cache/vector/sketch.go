@@ -47,44 +47,56 @@ func column(lane int) int { return lane%16*2 + lane/16 }
 // roundoff is the margin for floating-point errors, relative to the squared lengths of the vectors involved.
 const roundoff = 5e-6
 
-// write stores the sketch of p, relative to the center of c, in a lane.
-func (b *block) write(lane int, p *point, c *cell, m Metric) {
-	if p.wild {
-		b.offset[lane], b.factor[lane], b.spread[lane] = -Anywhere, 0, 0
-		return
-	}
-	dim := len(p.rotated)
-	rr, absolute, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.center, c.scale)
-	squared := float64(rr)
-	f := squared / max(float64(absolute), tiny)
-	variance := max(mul(float64(dim), square(f))-mul(squared, 1-roundoff), 0) / float64(dim-1)
+// codeword describes an approximation u of the direction of a residual r = x - c.
+type codeword struct {
+	residual, squared          float64 // |r|² and |u|²
+	alongResidual, alongCenter float64 // r·u and c·u
+}
 
-	weight, offset := 2.0, squared
-	if m != L2 {
-		weight, offset = 1, mul(c.squared+squared-p.squared, 0.5) // -c·r
+// terms returns what a search needs to bound the distance of p from q·u; see block.
+func (u codeword) terms(p *point, c *cell, m Metric) (offset, factor, spread float32) {
+	if p.wild {
+		return -Anywhere, 0, 0
 	}
-	offset += mul(weight*f, float64(cs)) - mul(weight*roundoff, p.squared)
-	b.offset[lane], b.factor[lane] = float32(offset), float32(weight*f)
-	b.spread[lane] = float32(weight * math.Sqrt(variance))
+	f := u.residual / max(u.alongResidual, tiny)
+	variance := max(mul(u.squared, square(f))-mul(u.residual, 1-roundoff), 0) / float64(len(p.rotated)-1)
+	weight, known := 2.0, u.residual
+	if m != L2 {
+		weight, known = 1, mul(c.squared+u.residual-p.squared, 0.5) // -c·r
+	}
+	known += mul(weight*f, u.alongCenter) - mul(weight*roundoff, p.squared)
+	return float32(known), float32(weight * f), float32(weight * math.Sqrt(variance))
 }
 
 // list is a dense sequence of sketches. A sketch's position in it is called its slot.
 type list struct {
-	blocks []*block
-	count  int
+	blocks   []*block
+	count    int
+	detailed bool
+	details  []*detail // the first detail of each block, if the list is detailed
 }
 
 func (l *list) at(slot int) (b *block, lane int) { return l.blocks[slot/lanes], slot % lanes }
 
 func (l *list) id(slot int) uint32 { return l.blocks[slot/lanes].ids[slot%lanes] }
 
-// grow adds a slot for id, whose sketch the caller must write.
-func (l *list) grow(id uint32, dim int) (slot int) {
+func (l *list) detail(slot, dim int) *detail { return l.details[slot/lanes].at(slot%lanes, dim) }
+
+// add appends the sketch of p, relative to the center of c.
+func (l *list) add(id uint32, p *point, c *cell, m Metric) (slot int) {
+	dim := len(p.rotated)
 	if l.count%lanes == 0 {
-		l.blocks = append(l.blocks, newBlock(dim))
+		if l.blocks = append(l.blocks, newBlock(dim)); l.detailed {
+			l.details = append(l.details, newDetails(dim))
+		}
 	}
 	b, lane := l.at(l.count)
-	b.ids[lane] = id
+	rr, rs, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.center, c.scale)
+	signs := codeword{float64(rr), float64(dim), float64(rs), float64(cs)}
+	b.offset[lane], b.factor[lane], b.spread[lane] = signs.terms(p, c, m)
+	if b.ids[lane] = id; l.detailed {
+		l.detail(l.count, dim).write(p, c, m, signs)
+	}
 	l.count++
 	return l.count - 1
 }
@@ -101,10 +113,15 @@ func (l *list) remove(slot, dim int) {
 		}
 		to.offset[lane], to.factor[lane] = from.offset[last], from.factor[last]
 		to.spread[lane], to.ids[lane] = from.spread[last], from.ids[last]
+		if l.detailed {
+			copy(l.detail(slot, dim).bytes(dim), l.detail(l.count, dim).bytes(dim))
+		}
 	}
 	from.offset[last] = unused
 	if last == 0 {
-		l.blocks = slices.Delete(l.blocks, len(l.blocks)-1, len(l.blocks))
+		if l.blocks = slices.Delete(l.blocks, len(l.blocks)-1, len(l.blocks)); l.detailed {
+			l.details = slices.Delete(l.details, len(l.blocks), len(l.details))
+		}
 	}
 }
 
@@ -118,7 +135,8 @@ type estimator struct {
 	margin float32 // deviations·|q-c|
 	limit  float32
 
-	bounds [lanes]float32 // the result of a scan
+	// The results of a scan: for each lane, the least distance, and the largest q·s.
+	bounds, products [lanes]float32
 
 	query      point
 	vector     []float32 // a copy of the vector from which query and table were computed

@@ -17,9 +17,14 @@ func (o *owner) overestimates(v []float32, deviations float64) (n int) {
 	e.limit = Anywhere
 	for _, c := range o.all {
 		e.enter(c, e.query.dot(c, c), o.spec.Metric)
-		for _, b := range c.lists[resident].blocks {
+		for i, b := range c.lists[resident].blocks {
 			for mask := kernel.scan(e, b, b); mask != 0; mask &= mask - 1 {
-				if lane := bits.TrailingZeros32(mask); e.bounds[lane] > origin.Distance(o.vectors[b.ids[lane]]) {
+				lane := bits.TrailingZeros32(mask)
+				bound := e.bounds[lane]
+				if o.spec.Detailed {
+					bound = e.refine(e.suspect(c.lists[resident].details[i], lane))
+				}
+				if bound > origin.Distance(o.vectors[b.ids[lane]]) {
 					n++
 				}
 			}
@@ -34,9 +39,9 @@ func TestErrorsHaveTheTailThatTheMarginAssumes(t *testing.T) {
 	simtest.Slow(t)
 	const count, queries = 300, 20
 	r := rand.New(rand.NewPCG(1, 1))
-	for n, dim := range []int{64, 190, 448} {
+	for n, dim := range []int{64, 190, 448, 64, 190, 448} {
 		for i, shape := range shapes(r, dim) {
-			o := newOwner(Spec{Dim: dim, Metric: metrics[(n+i)%len(metrics)]})
+			o := newOwner(Spec{Dim: dim, Metric: metrics[(n+i)%len(metrics)], Detailed: n >= 3})
 			for id := range uint32(count) {
 				o.set(id, shape.next())
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"unsafe"
@@ -19,6 +20,10 @@ type Spec struct {
 	Dim         int  // components of each vector, 1 to MaxDim
 	Metric      Metric
 	Approximate bool // the index spends memory and time to speed up approximate searches
+
+	// Detailed doubles the size of the sketches, so that a search measures about a third as many vectors. That pays if
+	// the vectors are large, or slow to reach.
+	Detailed bool
 }
 
 // Type is the encoding of a component in a blob. All types are little-endian.
@@ -84,14 +89,25 @@ func (s Spec) Decode(dst []float32, blob []byte) ([]float32, error) {
 // Size returns the number of bytes in a component.
 func (t Type) Size() int { return typeBytes[t] }
 
-var littleEndian = binary.NativeEndian.Uint16([]byte{1, 0}) == 1
+// loadsUnaligned means that the CPU reads a little-endian float32 from any address.
+const loadsUnaligned = runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64"
+
+// View returns the components in blob. It avoids a copy if it can, and otherwise decodes them into scratch, which must
+// have the right length.
+func (t Type) View(scratch []float32, blob []byte) []float32 {
+	if t == Float32 && loadsUnaligned {
+		return unsafe.Slice((*float32)(unsafe.Pointer(unsafe.SliceData(blob))), len(blob)/4)
+	}
+	t.Decode(scratch, blob)
+	return scratch
+}
 
 // Decode fills dst with the components in blob, which must have as many. It does not validate them.
 func (t Type) Decode(dst []float32, blob []byte) {
 	switch t {
 	case Float32:
-		if littleEndian { // several times faster than the loop, and a search decodes each vector that it compares
-			copy(unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(dst))), 4*len(dst)), blob)
+		if loadsUnaligned {
+			copy(dst, t.View(nil, blob))
 			return
 		}
 		for i := range dst {
