@@ -42,7 +42,8 @@ type vectorFixture struct {
 
 func newVectorFixture(t *testing.T, spec vector.Spec) *vectorFixture {
 	def, err := ParseDefinition(bytes.Fields(fmt.Appendf(nil,
-		"FT.CREATE i SCHEMA n NUMERIC v VECTOR FLAT 6 TYPE %s DIM %d DISTANCE_METRIC %s", spec.Type, spec.Dim, spec.Metric)))
+		"FT.CREATE i SCHEMA n NUMERIC v VECTOR FLAT 6 TYPE %s DIM %d DISTANCE_METRIC %s",
+		spec.Type, spec.Dim, spec.Metric)))
 	require.NoError(t, err)
 	f := &vectorFixture{spec: spec, random: rand.New(rand.NewPCG(1, 1))}
 	f.def, f.index, f.reader.Source, f.keys.all = def, NewIndex(def), &f.keys, map[string]map[string]string{}
@@ -104,7 +105,9 @@ func (f *vectorFixture) scan(blob string, largest int) (all []hit) {
 			all = append(all, hit{key: []byte(key), distance: f.spec.Metric.From(q).Distance(v)})
 		}
 	}
-	slices.SortFunc(all, func(a, b hit) int { return cmp.Or(cmp.Compare(a.distance, b.distance), bytes.Compare(a.key, b.key)) })
+	slices.SortFunc(all, func(a, b hit) int {
+		return cmp.Or(cmp.Compare(a.distance, b.distance), bytes.Compare(a.key, b.key))
+	})
 	return all
 }
 
@@ -121,6 +124,10 @@ func (f *vectorFixture) find(t *testing.T, query, blob string, between func()) [
 	_, hits, failure := s.page()
 	require.Empty(t, failure)
 	return keysOf(hits)
+}
+
+func within(radius float32) string {
+	return fmt.Sprintf("@v:[VECTOR_RANGE %.9f $q]=>{$YIELD_DISTANCE_AS: d}", radius)
 }
 
 func keysOf(hits []hit) (keys []string) {
@@ -147,7 +154,7 @@ func TestVectorSearchesEqualAScanWhileVectorsMove(t *testing.T) {
 			require.Equal(t, keysOf(want[:5]), got, "%+v", spec)
 
 			radius := want[9].distance
-			got = f.find(t, fmt.Sprintf("%s @v:[VECTOR_RANGE %.9f $q]=>{$YIELD_DISTANCE_AS: d}", filter, radius), blob, change)
+			got = f.find(t, filter+" "+within(radius), blob, change)
 			want = slices.DeleteFunc(f.scan(blob, largest), func(h hit) bool { return h.distance > radius })
 			require.Equal(t, keysOf(want), got, "%+v", spec)
 		}
@@ -161,7 +168,7 @@ func TestVectorSearchesOpenFewKeysAndTheIndexHasNoCopy(t *testing.T) {
 		f.index.Update(&f.reader, f.write(i))
 	}
 	assert.Less(t, f.index.Bytes(), keys*(dim/4+200))
-	for _, query := range []string{"*=>[KNN 1 @v $q AS d]", "@v:[VECTOR_RANGE 0 $q]=>{$YIELD_DISTANCE_AS: d}"} {
+	for _, query := range []string{"*=>[KNN 1 @v $q AS d]", within(0)} {
 		f.keys.opened = 0
 		assert.Equal(t, []string{"7"}, f.find(t, query, f.keys.all["7"]["v"], func() {}))
 		assert.Less(t, f.keys.opened, keys/4, query)
@@ -182,5 +189,5 @@ func TestASketchIsNeverMadeFromAValueThatTheIndexHasNotSeen(t *testing.T) {
 	}
 	f.keys.all[key] = original
 	f.index.Update(&f.reader, []byte(key))
-	assert.Equal(t, []string{key}, f.find(t, "@v:[VECTOR_RANGE 0 $q]=>{$YIELD_DISTANCE_AS: d}", original["v"], func() {}))
+	assert.Equal(t, []string{key}, f.find(t, within(0), original["v"], func() {}))
 }

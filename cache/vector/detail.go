@@ -40,7 +40,8 @@ func (d *detail) write(p *point, c *cell, m Metric, signs codeword) {
 	rt, ct, st := kernel.encodeDetail(d.bits(dim), p.rotated, c.center, c.scale, threshold)
 	fine := codeword{
 		residual: signs.residual, squared: mul(1.25, float64(dim)) + float64(st),
-		alongResidual: signs.alongResidual + mul(0.5, float64(rt)), alongCenter: signs.alongCenter + mul(0.5, float64(ct)),
+		alongResidual: signs.alongResidual + mul(0.5, float64(rt)),
+		alongCenter:   signs.alongCenter + mul(0.5, float64(ct)),
 	}
 	d.offset, d.factor, d.spread = fine.terms(p, c, m)
 }

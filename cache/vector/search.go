@@ -90,7 +90,7 @@ func (s *Search) Start(x *Index, q Query) {
 // release ends the search, and drops its references to the index.
 func (s *Search) release() {
 	clear(s.ranking.cells)
-	clear(s.queue[:cap(s.queue)])
+	clear(s.queue)
 	s.dropCandidates()
 	s.index, s.query, s.stage, s.cell = nil, Query{}, finished, nil
 	s.ranking.cells, s.queue, s.at = s.ranking.cells[:0], s.queue[:0], 0
@@ -199,7 +199,7 @@ func (s *Search) scanBlock(q *queuedBlock, next *block) {
 // enqueue adds the blocks of the nearest remaining cells to the queue, until at least n are waiting.
 func (s *Search) enqueue(n int) {
 	for len(s.queue)-s.at < n && len(s.ranking.order) > 0 {
-		s.queue, s.at = append(s.queue[:0], s.queue[s.at:]...), 0
+		s.queue, s.at = slices.Delete(s.queue, 0, s.at), 0
 		near := s.ranking.next()
 		lists := near.cell.lists[:resident+1]
 		if s.selective {
