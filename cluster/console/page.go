@@ -28,7 +28,8 @@ var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
 	"GET /console.js": {"console.js", "nodes.js", "charts.js", "curve.js", "overview.js", "keys.js", "value.js",
-		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
+		"edit.js", "manage.js", "documents.js", "sketches.js", "series.js", "indexes.js", "clients.js", "shell.js",
+		"prefixes.js", "views.js"},
 }
 
 // padding matches what is stripped from a file before serving, by its extension, to keep the page small. Only the

@@ -1,10 +1,9 @@
-// JSON documents and Bloom filters. Their rows in types have show and change instead of pages of elements.
+// JSON documents. Their row in types has show and change instead of pages of elements.
 
 // A position in a document is {path, from: the first member on the page}. The trail has the positions on the way to the present one.
 const wholeDocument = {path: '$', from: 0};
 
 types['ReJSON-RL'] = {label: 'JSON', show: showDocument, change: editDocument};
-types['MBbloom--'] = {label: 'bloom', show: showFilter, change: addToFilter};
 
 // showDocument shows a document, or the part at the end of a trail. Of one that is too large it lists the members, which the user can open.
 async function showDocument(i, trail) {
@@ -56,26 +55,6 @@ function editDocument(i) {
     }
     return {expect: [[['JSON.GET', key, path], old]], commands: [['JSON.SET', key, path, words, 'XX']]};
   });
-}
-
-// showFilter shows the figures of a Bloom filter, and a form that asks it for an item.
-async function showFilter(i) {
-  const [info] = await ask([['BF.INFO', wire(i.key)]], {db: i.db});
-  if (i !== item) return;
-  if (!info.map) return showInstead(text(info));
-  const figure = (name, n) => n === null ? 'none' : name === 'Size' ? bytes(n) : n.toLocaleString('en');
-  $('value').replaceChildren(factTable(['Figure', 'Value'], info.map.map(([name, n]) => [name, figure(name, n)])),
-    question('A Bloom filter cannot list its items, but you can test for one', 'Test', '', async words => {
-      const [found] = await ask([['BF.EXISTS', wire(i.key), words]], {db: i.db});
-      return [el('p', {}, found.error ?? (found ? 'This item was probably added.' : 'This item was definitely not added.'))];
-    }));
-  $('form').hidden = $('pages').hidden = true;
-  $('change').hidden = false;
-  $('change').textContent = 'Add';
-}
-
-function addToFilter(i) {
-  return edited(i, 'Add an item', [bytesInput('Item', '', 3)], value => ({commands: [['BF.ADD', wire(i.key), wire(value)]]}), 'Items cannot be removed from a Bloom filter.');
 }
 
 const factTable = (columns, rows) => el('table', {className: 'of-facts'}, el('tr', {}, ...columns.map(c => el('th', {}, c))),

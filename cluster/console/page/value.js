@@ -30,6 +30,8 @@ const pendingEntries = group => ({page: (key, at, count) => ['XPENDING', key, gr
   hint: 'Part of an ID, time or consumer', columns: ['ID', 'Time', 'Consumer', 'Idle', 'Deliveries'],
   rows: r => r.map(([id, consumer, idle, deliveries]) => [id, timeIn(id), raw(consumer), lasting(idle / 1000), deliveries])});
 
+const lastIndex = '18446744073709551614'; // of an array
+
 const types = {
   __proto__: null,
   string: {size: 'STRLEN', ...byIndex('GETRANGE')},
@@ -38,6 +40,9 @@ const types = {
   hash: {size: 'HLEN', ...byCursor('HSCAN'), unit: 'field', hint: 'Part of a field or value, or a field prefix and *', columns: ['Field', 'Value'], rows: r => pairs(r[1])},
   set: {size: 'SCARD', ...byCursor('SSCAN'), unit: 'member', hint: 'Part of a member, or a prefix and *', columns: ['Member'], rows: r => r[1].map(v => [raw(v)])},
   stream: entries('XREVRANGE', '+', '-'),
+  array: {size: 'ARCOUNT', page: (key, at, count) => ['ARSCAN', key, String(at), lastIndex, 'LIMIT', String(count)], unit: 'element', fixed: true,
+    next: (r, at, count) => r.length < count || r.at(-1)[0] === lastIndex ? null : String(BigInt(r.at(-1)[0]) + 1n),
+    hint: 'Part of an element, or a prefix and *', columns: ['Index', 'Element'], rows: r => r.map(([index, v]) => [index, raw(v)])},
 };
 
 const typeName = type => types[type]?.label ?? type;
@@ -125,7 +130,7 @@ async function turnPage(trail) {
   Object.assign(i, {trail, next: page.next, value: page.value});
   page.rows ? showRows(i, page.rows) : showString(i);
   if (moved) $('value').scrollTop = 0;
-  $('change').hidden = false;
+  $('change').hidden = !!types[i.type].fixed;
   $('change').textContent = i.type !== 'string' ? 'Add' : i.size > wholeBytes ? 'Edit this part' : 'Edit';
   $('pages').hidden = trail.length === 1 && page.next === null;
   $('back').disabled = trail.length === 1;
