@@ -29,6 +29,7 @@ const errAbandoned indexset.Refusal = "ERR the search was canceled because its c
 // It is owned by the node actor, except for the method err.
 type lifetime struct {
 	client    *Client
+	place     int           // index in lifetimes.running
 	deadline  time.Duration // by actor.System.Elapsed; 0 if there is no timeout
 	nextProbe time.Duration
 	abandoned atomic.Bool
@@ -49,18 +50,20 @@ func (c *Client) OnProbe(hungUp func() bool) { c.hungUp = hungUp }
 // watchQuery starts the lifetime of the client's query, without a timeout. The caller must call end before it replies.
 func (c *Client) watchQuery() *lifetime {
 	all := &c.node.indexes.lifetimes
-	l := &lifetime{client: c, nextProbe: c.node.sys.Elapsed() + probePeriod}
+	l := &lifetime{client: c, place: len(all.running), nextProbe: c.node.sys.Elapsed() + probePeriod}
 	l.abandoned.Store(c.abandons)
 	all.running = append(all.running, l)
 	all.tickLater()
 	return l
 }
 
-// end stops watching the query.
+// end stops watching the query. It must be called once.
 func (l *lifetime) end() {
 	if l != nil {
 		all := &l.client.node.indexes.lifetimes
-		all.running = slices.DeleteFunc(all.running, func(other *lifetime) bool { return other == l })
+		last := len(all.running) - 1
+		all.running[l.place], all.running[last].place = all.running[last], l.place
+		all.running = slices.Delete(all.running, last, last+1)
 	}
 }
 
