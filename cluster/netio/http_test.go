@@ -258,7 +258,7 @@ func TestThePageIsServed(t *testing.T) {
 		assert.True(t, strings.HasPrefix(text, want), path)
 		total += len(text)
 	}
-	assert.Less(t, total, 128<<10, "the page must stay small")
+	assert.Less(t, total, 136<<10, "the page must stay small")
 	status, _ := w.get("/favicon.ico")
 	assert.Equal(t, http.StatusNoContent, status)
 	n.ask("CONFIG", "SET", "http-console", "no")

@@ -118,8 +118,12 @@ func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
 		return
 	}
 	name := string(call.Args[1])
+	oldPeer := c.sess.Relays() && c.node.level() < level.Explain // its IMPORT expects exactly indexset.ErrUnknown
 	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) {
 		next, err := present.Without(name)
+		if oldPeer {
+			return next, err
+		}
 		return next, unknownToDrop(err)
 	})
 }
