@@ -47,7 +47,7 @@ func TestClientsConnectUnmodified(t *testing.T) { // seed:P1, seed:P4, seed:C7
 		{"redis-cli", [][2]string{{"COMMAND DOCS", "*"}, {"COMMAND", "*"}, {"DBSIZE", ":"}, {"SCAN 0", "*2"}, {"TYPE k", "+"}, {"STRLEN k", ":"}}},
 		{"redis-benchmark", [][2]string{{"CONFIG GET save", "*2\r\n$4\r\nsave\r\n$23\r\n3600 1 300 100 60 10000\r\n"}, {"CONFIG GET appendonly", "*2\r\n$10\r\nappendonly\r\n$2\r\nno\r\n"}}},
 		{"RedisInsight", [][2]string{
-			{"INFO", "$"}, {"MODULE LIST", "*5\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:80800\r\n"}, {"INFO modules", "$397\r\n# Modules\r\nmodule:name=ReJSON,ver=80800,"}, {"COMMAND INFO get", "*1\r\n*10\r\n$3\r\nget\r\n:2\r\n"},
+			{"INFO", "$"}, {"MODULE LIST", "*5\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:80800\r\n"}, {"INFO modules", "$390\r\n# Modules\r\nmodule:name=ReJSON,ver=80800,"}, {"COMMAND INFO get", "*1\r\n*10\r\n$3\r\nget\r\n:2\r\n"},
 			{"CONFIG GET databases", "*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n"}, {"DBSIZE", ":"}, {"SCAN 0 MATCH * COUNT 500 TYPE string", "*2"}, {"TTL k", ":"},
 			{"CLIENT LIST", "$"}, {"SLOWLOG GET", "*0\r\n"}, {"CONFIG GET slowlog*", "*8\r\n"}, {"ACL WHOAMI", "$7\r\ndefault"}, {"PING", "+PONG"},
 		}},

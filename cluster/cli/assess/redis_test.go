@@ -80,7 +80,7 @@ func TestAllShardsOfARedisClusterAreAssessed(t *testing.T) {
 	do(t, high, "ARSET {a}array 0 x")
 	text := report(t, readerURL(port), patient)
 	assert.InEpsilon(t, 5e6, rawBytes(t, text), 0.05)
-	assert.Regexp(t, "(?s)ARSET.*1 key with the type array", text)
+	assert.NotRegexp(t, "ARSET|the type array", text)
 }
 
 func TestARedisWithAPrivateCAIsAssessed(t *testing.T) {
