@@ -21,7 +21,7 @@ type Links struct {
 // Rule is a compaction rule of a source series.
 type Rule struct {
 	Destination       string
-	aggregator        []byte
+	aggregator        string
 	bucket, alignment int64
 }
 
@@ -38,7 +38,7 @@ func ParseLinks(info resp.Value) (l Links) {
 		case "rules":
 			for _, rule := range v.List {
 				if f := append(rule.List, resp.Value{}); len(f) > 3 { // old versions have no alignment
-					l.Rules = append(l.Rules, Rule{string(f[0].Text), f[2].Text, f[1].Int, f[3].Int})
+					l.Rules = append(l.Rules, Rule{string(f[0].Text), string(f[2].Text), f[1].Int, f[3].Int})
 				}
 			}
 		}
@@ -51,7 +51,7 @@ func (l Links) Commands(key []byte, to Target) (all [][][]byte) {
 	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 	for _, r := range l.Rules {
 		if destination := []byte(r.Destination); to.KeepsRule(key, destination) {
-			all = append(all, command("TS.CREATERULE", key, destination, []byte("AGGREGATION"), r.aggregator,
+			all = append(all, command("TS.CREATERULE", key, destination, []byte("AGGREGATION"), []byte(r.aggregator),
 				number(r.bucket), number(r.alignment)))
 		}
 	}

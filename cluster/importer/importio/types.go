@@ -1,13 +1,17 @@
 package importio
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"duva/cluster/importer"
 	"duva/config"
+	"duva/resp"
 )
 
 // typeSettings maps each Redis module to the settings that change the effect of its replicated commands.
@@ -82,22 +86,23 @@ func (m *importing) vectorWarning(c *sourceConn) string {
 // copyLinked completes the copies of some time series. It copies each series that has or is part of a compaction rule
 // again, together with the series that it is linked to, and recreates the rules.
 func (m *importing) copyLinked(c *sourceConn, series []importer.Key, force bool) error {
-	done := map[importer.Key]bool{}
-	for _, key := range series {
-		links, err := c.links(key)
-		if err == nil && links.Source != "" {
-			key.Name = links.Source
-			links, err = c.links(key)
+	links, err := c.links(series)
+	if err != nil {
+		return err
+	}
+	sources := map[importer.Key]bool{}
+	for i, l := range links {
+		if key := series[i]; l.Source != "" || len(l.Rules) > 0 {
+			sources[importer.Key{DB: key.DB, Name: cmp.Or(l.Source, key.Name)}] = true
 		}
-		if err != nil {
-			return err
-		}
-		if len(links.Rules) == 0 || done[key] {
-			continue
-		}
-		done[key] = true
+	}
+	series = slices.Collect(maps.Keys(sources))
+	if links, err = c.links(series); err != nil {
+		return err
+	}
+	for i, key := range series {
 		group := []importer.Key{key}
-		for _, rule := range links.Rules {
+		for _, rule := range links[i].Rules {
 			group = append(group, importer.Key{DB: key.DB, Name: rule.Destination})
 		}
 		m.mu.Lock()
@@ -108,7 +113,7 @@ func (m *importing) copyLinked(c *sourceConn, series []importer.Key, force bool)
 		if _, err := m.copyValues(c, readDump, group, force); err != nil {
 			return err
 		}
-		for _, args := range links.Commands([]byte(key.Name), m.target) {
+		for _, args := range links[i].Commands([]byte(key.Name), m.target) {
 			if err := m.put(key.DB, args); err != nil {
 				return err
 			}
@@ -117,16 +122,32 @@ func (m *importing) copyLinked(c *sourceConn, series []importer.Key, force bool)
 	return nil
 }
 
-// links returns the compaction rules of a key. It has none if it is no longer a time series.
-func (c *sourceConn) links(key importer.Key) (importer.Links, error) {
-	if _, err := c.Ask("SELECT", strconv.Itoa(key.DB)); err != nil {
-		return importer.Links{}, err
+// links returns the compaction rules of each key. A key has none if it is no longer a time series.
+func (c *sourceConn) links(keys []importer.Key) (all []importer.Links, _ error) {
+	if len(keys) == 0 {
+		return nil, nil
 	}
-	info, err := c.Ask("TS.INFO", key.Name)
-	if code, _, _ := strings.Cut(info.Err(), " "); code == "ERR" || code == "WRONGTYPE" {
-		return importer.Links{}, nil
-	} else if err != nil {
-		return importer.Links{}, fmt.Errorf("key %.100q: TS.INFO, which shows its compaction rules: %w", key.Name, err)
+	c.Out = c.Out[:0]
+	for _, key := range keys {
+		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
+		c.Out = resp.AppendCommandString(c.Out, "TS.INFO", key.Name)
 	}
-	return importer.ParseLinks(info), nil
+	if err := c.Send(c.Out, time.Now().Add(sourceTimeout)); err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		if _, err := c.Reply(); err != nil {
+			return nil, err
+		}
+		info, err := c.Reply()
+		if err != nil {
+			return nil, err
+		}
+		if code, _, _ := strings.Cut(info.Err(), " "); code != "" && code != "ERR" && code != "WRONGTYPE" {
+			return nil, fmt.Errorf("key %.100q: TS.INFO, which shows its compaction rules: %s", key.Name, info.Err())
+		}
+		all = append(all, importer.ParseLinks(info))
+	}
+	c.Tidy()
+	return all, nil
 }
