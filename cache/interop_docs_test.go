@@ -3,6 +3,7 @@
 package cache
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ func decode(t testing.TB, reply string) resp.Value {
 // allRows returns all commands and subcommands, except those of modules, which neither oracle has.
 func allRows() (rows []*Command) {
 	for _, c := range NewTable(Commands).commands {
-		if moduleOfGroup[c.Group] == "" {
+		if moduleOfGroup(c.Group) == "" {
 			rows = append(append(rows, c), c.Sub...)
 		}
 	}
@@ -88,9 +89,19 @@ func TestCommandDocsAgreeWithRedis(t *testing.T) {
 		want, got := decode(t, oracles.of(c).do("COMMAND", "DOCS", c.Name)), decode(t, ours.commandReply("DOCS", c.Name))
 		require.Len(t, want.List, 2, c.Name)
 		require.Len(t, got.List, 2, c.Name)
-		assert.Equal(t, comparable(want.List[1]), comparable(got.List[1]), c.Name)
+		wanted, shown := tokenBlock.ReplaceAllString(comparable(want.List[1]), "$2 $1 "), comparable(got.List[1])
+		if c.Name == "argrep" { // Redis describes its options as one repeated choice, and Duva lists them
+			const options = `type="oneof" flags=[+optional`
+			wanted, _, _ = strings.Cut(wanted, options)
+			shown, _, _ = strings.Cut(shown, options)
+		}
+		assert.Equal(t, wanted, shown, c.Name)
 	}
 }
+
+// tokenBlock matches a word and its value, as Redis describes them for arrays. Elsewhere they are one argument.
+var tokenBlock = regexp.MustCompile(
+	`type="block" \(type="pure-token" (token="(?:EXACT|MATCH|GLOB|RE)") ; (type="string" display_text="\w+") ; \)`)
 
 // comparable formats the documentation of a command or argument without the parts that may differ from Redis.
 func comparable(v resp.Value) string {
