@@ -116,7 +116,7 @@ func TestTheWritesForReplicasCoverEachCommand(t *testing.T) {
 		drawn[table.Find([][]byte{[]byte(args[0]), []byte(args[1])})] = true
 	}
 	for _, cmd := range table.All() {
-		if cmd.Flags&(cache.Write|cache.Module) == cache.Write && !strings.HasPrefix(cmd.Name, "restore-") {
+		if cmd.Flags&cache.Write != 0 && cmd.TypeNoun() == "" && !strings.HasPrefix(cmd.Name, "restore-") {
 			assert.True(t, drawn[cmd], cmd.Name)
 		}
 	}

@@ -49,6 +49,18 @@ var additions = []addition{
 		"EVAL local+all=redis.call('KEYS',ARGV[1])+if+#all==2+then+for+_,key+in+ipairs(all)+do+" +
 			"redis.call('SREM',key,'a')+end+end 0 %:swept:room:?",
 	}, []string{"SMEMBERS %:swept:room:1", "SMEMBERS %:swept:room:2"}},
+	{13, []string{
+		"CF.INSERT %:cuckoo CAPACITY 4 ITEMS a b c d e a", "CMS.INITBYDIM %:cms 20 3", "CMS.INCRBY %:cms a 7 b 2",
+		"TOPK.RESERVE %:topk 2", "TOPK.INCRBY %:topk a 9 b 5 c 1", "TDIGEST.CREATE %:digest", "TDIGEST.ADD %:digest 3 1 2",
+	}, []string{"CF.COUNT %:cuckoo a", "CMS.QUERY %:cms a b", "TOPK.LIST %:topk WITHCOUNT", "TDIGEST.QUANTILE %:digest 0.5"}},
+	{13, []string{
+		"TS.CREATE {%}:raw LABELS round %", "TS.CREATE {%}:sums", "TS.CREATERULE {%}:raw {%}:sums AGGREGATION sum 10",
+		"TS.MADD {%}:raw 1 1.5 {%}:raw 2 2 {%}:raw 11 4",
+	}, []string{"TS.REVRANGE {%}:raw 0 99", "TS.RANGE {%}:sums 0 99 LATEST", "TS.QUERYINDEX round=%"}},
+	{13, []string{"ARMSET %:array 1 a 5000000000 2.5", "ARINSERT %:array b"},
+		[]string{"ARSCAN %:array 0 9000000000", "ARNEXT %:array"}},
+	{13, []string{`VADD %:vectors VALUES 2 1 0 east SETATTR {"n":1}`, "VADD %:vectors VALUES 2 0 1 north"},
+		[]string{"VSIM %:vectors VALUES 2 1 0.1", "VGETATTR %:vectors east"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.
