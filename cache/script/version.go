@@ -2,8 +2,8 @@ package script
 
 import "duva/cache/script/lua"
 
-// versionLevel is the feature level from which scripts see latestVersion. A script can store the version, so the entries
-// of earlier levels keep theirs.
+// versionLevel is the feature level from which scripts see latestVersion. A script can store the version, so the
+// entries of earlier levels keep theirs.
 const versionLevel = 13
 
 // redisVersion is a version of Redis, as text and in the form of redis.REDIS_VERSION_NUM.

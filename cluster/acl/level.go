@@ -8,8 +8,8 @@ import (
 	"duva/cache"
 )
 
-// CheckLevel returns an error if next has a new rule that names a command or a category from above the cluster's feature
-// level. A node that runs an older release would reject that rule in its ACL file.
+// CheckLevel returns an error if next has a new rule that names a command or a category from above the cluster's
+// feature level. A node that runs an older release would reject that rule in its ACL file.
 func (us *Users) CheckLevel(next *Users, level int) error {
 	for _, u := range next.All() {
 		before := us.Get(u.Name())

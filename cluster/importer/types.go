@@ -57,8 +57,8 @@ func (to Target) lossOfWrite(db int, cmd *cache.Command, args [][]byte) *rdb.Los
 	return to.lossAtLevel(db, args[1], cmd.TypeNoun(), cmd.Level)
 }
 
-// checkMap reads the entries of an item that is an array, a time series or a vector set. It calls lose if the item is the
-// destination of a compaction rule that the target can't keep.
+// checkMap reads the entries of an item that is an array, a time series or a vector set. It calls lose if the item
+// is the destination of a compaction rule that the target can't keep.
 func (to Target) checkMap(in *rdb.Reader, e *rdb.Event, lose func(*rdb.Loss) error) error {
 	if e.Type.Shape() != rdb.Map {
 		return nil

@@ -30,7 +30,9 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 }
 
 // copyValues is copyKeys without the compaction rules. It returns the keys that are time series.
-func (m *importing) copyValues(c *sourceConn, read string, keys []importer.Key, force bool) (series []importer.Key, _ error) {
+func (m *importing) copyValues(
+	c *sourceConn, read string, keys []importer.Key, force bool,
+) (series []importer.Key, _ error) {
 	c.Out = c.Out[:0]
 	for _, key := range keys {
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
