@@ -57,6 +57,14 @@ var topics = []topic{
 		stores: []string{"TS.INFO K", "TS.RANGE L - + LATEST", "TS.RANGE K - + AGGREGATION std.p 700"},
 	},
 	{
+		name: "array",
+		use: []string{
+			"ARSET K #400 ... #400", "ARMSET K ... #100000000000 text", "ARINSERT K ... #400", "ARDELRANGE K #400 #400",
+			"ARDEL K ... #400", "ARSEEK K #400", "ARRING L 200 ... #400", "ARRING L 90 0.5",
+		},
+		stores: []string{"ARINFO K", "AROP K 0 400 SUM", "ARLASTITEMS L 5"},
+	},
+	{
 		name: "vectors",
 		use: []string{
 			"VADD K VALUES 3 #400 #400 -1 #40", "VADD K VALUES 3 #400 #400 1 #40 SETATTR {}", "VREM K #40",

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cache"
 	"duva/cluster/importer"
 	"duva/cluster/node"
 	psync "duva/cluster/node/feed"
@@ -64,7 +65,7 @@ func (w *World) replayed(t *testing.T, file []byte) (lines []string) {
 	var dump bytes.Buffer
 	_, err = replay.WriteDump(&dump, rdb.Header{})
 	require.NoError(t, err)
-	all := rdb.Options{Size: int64(dump.Len()), Containers: true, Modules: func(string) bool { return true }}
+	all := rdb.Options{Size: int64(dump.Len()), Containers: true, Modules: cache.LoadsModule, Maps: cache.MapLoader}
 	for r := rdb.NewReader(&dump, all); ; {
 		item, err := r.Next()
 		require.NoError(t, err)
@@ -80,6 +81,10 @@ func (w *World) replayed(t *testing.T, file []byte) (lines []string) {
 
 func appendItem(lines []string, r *rdb.Reader, item rdb.Event) []string {
 	key := fmt.Sprintf("%d %s", item.DB, item.Key)
+	// A Redis replica draws its own random numbers for Top-K, and merges the values of a t-digest at other times.
+	if m := item.Module; m != nil && (m.Name == "TopK-TYPE" || m.Name == "TDIS-TYPE") {
+		m.Fields = m.Fields[:4] // the parameters, and a digest's extremes
+	}
 	lines = append(lines, fmt.Sprintf("%s until %d: %s %v", key, item.Deadline, item.Value, item.Module))
 	for rank := 0; item.Type.Shape() != rdb.NoContainer; {
 		e, err := r.Element()

@@ -62,13 +62,14 @@ func (m *meter) next() []string {
 }
 
 func (m *meter) replied(args []string, r nodetest.Reply) {
-	if len(m.setup) > 0 {
-		switch text := string(r.Raw); {
-		case text == "+OK\r\n" || strings.Contains(text, "already"): // after an attempt with an unclear outcome
-			m.setup = m.setup[1:]
-		case !m.w.belowLevel(text):
+	switch text := r.Err(); {
+	case m.w.belowLevel(text): // even after the setup, because a node may not have heard of the new level yet
+		return
+	case len(m.setup) > 0:
+		if text != "" && !strings.Contains(text, "already") { // after an attempt with an unclear outcome
 			m.w.Failf("meter: the reply to %q is %q", args, text)
 		}
+		m.setup = m.setup[1:]
 		return
 	}
 	results := r.List
