@@ -7,7 +7,7 @@ import (
 	"duva/cache"
 )
 
-// vectorDim is the number of dimensions of all generated vectors.
+// vectorDim is the number of dimensions of generated vectors, except in long argument lists.
 const vectorDim = 6
 
 func init() {
@@ -25,8 +25,10 @@ func init() {
 			case "blob":
 				return b.vector()
 			case "num":
-				b.repeats = vectorDim
-				return itoa(vectorDim)
+				if b.series == nil {
+					b.repeats = vectorDim
+				}
+				return itoa(b.repeats)
 			case "value":
 				return itoa(b.rand.IntN(7) - 3)
 			case "dim":
