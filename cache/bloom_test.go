@@ -112,11 +112,28 @@ func TestBloomFiltersSurviveEachWayOfCopying(t *testing.T) {
 	}
 }
 
+func TestBloomFiltersDescribeThemselvesAsInRedis(t *testing.T) {
+	tc := newTestClient(t)
+	tc.line("BF.RESERVE k 0.001 2000")
+	tc.line("BF.ADD k x")
+	assert.Equal(t, "*1\r\n:4056\r\n", tc.do("BF.INFO", "k", "SIZE"))
+	assert.Regexp(t, `(?s)size:1.*bytes:3960 .* capacity:2000 size:1 ratio:0.0005`, tc.do("BF.DEBUG", "k"))
+
+	args := [][]byte{[]byte("BF.INFO"), []byte("k"), []byte("SIZE")}
+	old := tc.call(tc.table.Find(args), args, new(resp.Reply))
+	old.Level = 12
+	tc.all.Do(old)
+	assert.Equal(t, "*1\r\n:4021\r\n", string(old.Reply.AppendTo(nil)))
+}
+
 func TestBloomCommandsTellTheirGrowth(t *testing.T) {
 	tc := newTestClient(t)
-	size := func(key string) (n int64) {
-		_, _ = fmt.Sscanf(tc.do("BF.INFO", key, "SIZE"), "*1\r\n:%d", &n)
-		return n
+	size := func(key string) int64 {
+		it := tc.all.locate(0, new(tc.all.Layout().Key([]byte(key))))
+		if !it.ok() {
+			return 0
+		}
+		return int64(it.length() - 1)
 	}
 	tc.line("BF.RESERVE source 0.01 50000")
 	_, outline := scanChunk(tc, "source", "0")

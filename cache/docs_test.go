@@ -71,7 +71,8 @@ func TestCommandListFilters(t *testing.T) {
 		{"filterby", "aclcat", "DANGEROUS"}:     `["keys" "restore" "flushall" "flushdb" "swapdb" "pfdebug" "pfselftest" "sort" "sort_ro"]`,
 		{"filterby", "module", "m"}:             `[]`,
 		{"filterby", "module", ""}:              `[]`,
-		{"filterby", "module", "bf"}:            `["bf.add" "bf.card" "bf.exists" "bf.info" "bf.insert" "bf.loadchunk" "bf.madd" "bf.mexists" "bf.reserve" "bf.scandump"]`,
+		{"filterby", "module", "vectorset"}:     `["vadd" "vcard" "vdim" "vemb" "vgetattr" "vinfo" "vismember" "vlinks" "vrandmember" "vrange" "vrem" "vsetattr" "vsim"]`,
+		{"filterby", "aclcat", "bloom"}:         `["bf.add" "bf.card" "bf.debug" "bf.exists" "bf.info" "bf.insert" "bf.loadchunk" "bf.madd" "bf.mexists" "bf.reserve" "bf.scandump"]`,
 		{"filterby", "foo", "m"}:                `-ERR syntax error`,
 	} {
 		assert.Equal(t, want, tc.command("LIST", args[0], args[1], args[2]).String(), args)

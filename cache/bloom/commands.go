@@ -162,7 +162,7 @@ func Info(c *module.Call) {
 	s, h := f.summary(), f.header()
 	fields := []infoField{
 		{"capacity", "Capacity", int64(s.capacity), true},
-		{"size", "Size", int64(f.Len()), true},
+		{"size", "Size", f.shownSize(c, s.layers), true},
 		{"filters", "Number of filters", int64(s.layers), true},
 		{"items", "Number of items inserted", int64(s.items), true},
 		{"expansion", "Expansion rate", int64(h.expansion), h.scales()},

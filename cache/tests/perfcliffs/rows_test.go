@@ -134,7 +134,7 @@ var hyperLogLogRows = rows{
 var bloomRows = rows{
 	direct: []string{
 		"BF.EXISTS K E", "BF.MEXISTS K E N", "BF.CARD K", "BF.INFO K", "BF.ADD K N", "BF.MADD K E N",
-		"BF.INSERT K ITEMS N",
+		"BF.INSERT K ITEMS N", "BF.DEBUG K",
 	},
 }
 
