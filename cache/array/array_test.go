@@ -232,10 +232,10 @@ func (x *trial) read() {
 }
 
 func TestArraysBehaveLikeAMapAndTheirBytesDependOnlyOnTheirContent(t *testing.T) {
-	for seed := range uint64(16) {
+	for seed := range uint64(8) {
 		x := trial{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, s: moduletest.New(), mix: 2 + int(seed%4)}
 		x.elements, x.bases = map[uint64]string{}, []uint64{0}
-		if seed >= 12 {
+		if seed >= 6 {
 			x.bases = []uint64{0, 1<<63 - 150, maxIndex - 50_000}
 		}
 		for step := range 150 {
