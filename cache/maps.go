@@ -85,12 +85,12 @@ func textsOfMap(v *types.Container, visit func([]byte)) {
 var errMapType = errors.New("a value has an unknown type or layout; a later release of Duva may have written it")
 
 // checkMap validates a map whose last entry has been loaded.
-func checkMap(m *types.Map, pause module.Pause) error {
+func checkMap(m *types.Map, worked module.Pause) error {
 	t := mapTypeOf(m)
 	if t == nil {
 		return errMapType
 	}
-	if err := t.Check(m, pause); err != nil {
+	if err := t.Check(m, worked); err != nil {
 		return fmt.Errorf("a value of the type %s: %w", t.Name, err)
 	}
 	return nil

@@ -30,11 +30,11 @@ func (x *export) form() rdb.Type {
 	return rdb.TypeModulePieces
 }
 
-// save encodes m. pause may take buf and leave it empty.
-func (x *export) save(m *types.Map, key []byte, alone bool, pause module.Pause) {
+// save encodes m. worked may take buf and leave it empty.
+func (x *export) save(m *types.Map, key []byte, alone bool, worked module.Pause) {
 	isArray, counted := x.form() == rdb.TypeArrayPieces, 0
 	w := module.MapWriter{Key: key, Alone: alone, Pause: func(work int) {
-		pause(work + (len(x.buf)-counted)/exportedBytes)
+		worked(work + (len(x.buf)-counted)/exportedBytes)
 		counted = len(x.buf)
 	}}
 	if isArray {

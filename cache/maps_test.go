@@ -165,12 +165,13 @@ func (tc *testClient) dumpOf(key string) string { return string(tc.decoded("DUMP
 func TestLongWritesToMapsTakeEffectAtOneInstant(t *testing.T) {
 	one, sliced := newArrayClient(t), newArrayClient(t)
 	sliced.keys.restless()
+	sliced.all.halvings = 2
 	for _, args := range [][]string{
 		append([]string{"ARSET", "large", "9000"}, arrayTexts(6000)...),
 		append([]string{"ARINSERT", "small"}, arrayTexts(6000)...),
+		{"COPY", "large", "copy"},
 		{"ARRING", "large", "10000", "x"},
 		{"RESTORE", "restored", "0", one.dumpOf("large")},
-		{"COPY", "large", "copy"},
 	} {
 		before, pauses := one.state(), 0
 		got := sliced.slowly(func() {

@@ -67,7 +67,7 @@ func (t *Container) CopyFrom(o *Container) {
 		if o.index.root != 0 {
 			t.unindexed = t.size
 		}
-		t.Rest(leafWork)
+		t.Rest(leafWork * max(1, size/leafBytes))
 	}
 	t.flush()
 }
