@@ -1,6 +1,9 @@
 package cache
 
-import "duva/cache/array"
+import (
+	"duva/cache/array"
+	"duva/cache/types"
+)
 
 var arrayType = dataType{
 	maps: array.Type, noun: "an array", level: mapsLevel, group: "array", category: "array", commands: arrayCommands,
@@ -12,14 +15,14 @@ var arrayCommands = []Command{
 		Run: mapRun(array.Count), Since: "8.8.0", Complexity: "O(1)",
 		Summary: "Returns the number of elements in an array"},
 	{Name: "ardel", Syntax: "key index [index ...]", Flags: Write | Fast, KeyAccess: "RW delete",
-		Traits: Brief, Run: mapRun(array.Del), Since: "8.8.0", Complexity: "O(log(N)) for each index",
+		Traits: Brief, Element: 2, Run: mapRun(array.Del), Since: "8.8.0", Complexity: "O(log(N)) for each index",
 		Summary: "Deletes the elements at the given indexes of an array"},
 	{Name: "ardelrange", Syntax: "key start end [start end ...]", Flags: Write,
 		KeyAccess: "RW delete", Run: mapRun(array.DelRange), Since: "8.8.0",
 		Complexity: "O(log(N)+M) for each range, where M is the number of deleted elements",
 		Summary:    "Deletes the elements in ranges of an array"},
 	{Name: "arget", Syntax: "key index", Flags: ReadOnly | Fast, KeyAccess: "RO access",
-		Run: mapRun(array.Get), Since: "8.8.0", Complexity: "O(log(N))",
+		Element: 2, Run: mapRun(array.Get), Since: "8.8.0", Complexity: "O(log(N))",
 		Summary: "Returns the element at an index of an array"},
 	{Name: "argetrange", Syntax: "key start end", Flags: ReadOnly, KeyAccess: "RO access",
 		Run: mapRun(array.GetRange), Since: "8.8.0", Complexity: "O(log(N)+M) where M is the length of the range",
@@ -44,10 +47,10 @@ var arrayCommands = []Command{
 		Run: mapRun(array.Len), Since: "8.8.0", Complexity: "O(1)",
 		Summary: "Returns the highest index of an array plus one"},
 	{Name: "armget", Syntax: "key index [index ...]", Flags: ReadOnly | Fast, KeyAccess: "RO access",
-		Run: mapRun(array.MGet), Since: "8.8.0", Complexity: "O(log(N)) for each index",
+		Element: 2, Run: mapRun(array.MGet), Since: "8.8.0", Complexity: "O(log(N)) for each index",
 		Summary: "Returns the elements at several indexes of an array"},
 	{Name: "armset", Syntax: "key index value [index value ...]", Flags: Write | DenyOOM | Fast,
-		KeyAccess: "RW update", Traits: Brief, Run: mapRun(array.MSet), Since: "8.8.0",
+		KeyAccess: "RW update", Traits: Brief, Element: 2, Run: mapRun(array.MSet), Since: "8.8.0",
 		Complexity: "O(log(N)) for each value", Summary: "Stores values at several indexes of an array"},
 	{Name: "arnext", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO access", Traits: Brief,
 		Run: mapRun(array.Next), Since: "8.8.0", Complexity: "O(1)",
@@ -68,7 +71,19 @@ var arrayCommands = []Command{
 		Run: mapRun(array.Seek), Since: "8.8.0", Complexity: "O(1)",
 		Summary: "Sets the index at which ARINSERT and ARRING store their next value"},
 	{Name: "arset", Syntax: "key index value [value ...]", Flags: Write | DenyOOM | Fast,
-		KeyAccess: "RW update", Traits: Brief, Run: mapRun(array.Set), Since: "8.8.0",
+		KeyAccess: "RW update", Traits: Brief, Element: 2, Run: mapRun(array.Set), Since: "8.8.0",
 		Complexity: "O(log(N)+M) where M is the number of values",
 		Summary:    "Stores values at consecutive indexes of an array"},
+}
+
+// lookupIndexes begins a lookup for each index that a batch's commands use in an array, and returns their number. It
+// does no harm if the value is another map.
+func lookupIndexes(ways []types.Lookup, e *staged, indexes [][]byte) (n int) {
+	st := e.d.st
+	for _, index := range indexes {
+		if k, ok := array.EntryKey(index); ok && st.containers.LookupInMap(&ways[n], st.value(e.place), k) {
+			n++
+		}
+	}
+	return n
 }

@@ -25,6 +25,13 @@ func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	return n, err == nil && (n == 0 || !negative)
 }
 
+// EntryKey returns the key of the entry that a command will read for an index, so that it can be prefetched. It returns
+// false if arg is not a number.
+func EntryKey(arg []byte) (k uint64, ok bool) {
+	n, ok := parseUnsigned(arg)
+	return chunkKey(n), ok
+}
+
 // index parses an index. If it is invalid, index appends an error to the reply.
 func index(c *module.MapCall, arg []byte) (n uint64, ok bool) {
 	if n, ok = parseUnsigned(arg); !ok || n > maxIndex {

@@ -45,6 +45,12 @@ func (e *editor) set(index uint64, text []byte) {
 	old, _ := e.m.Get(chunkKey(index), nil)
 	var room [8]byte
 	s, ok := chunk(old).splice(slotOf(index), text, &room)
+	if !ok && len(text) > maxShort && chunk(old).get(slotOf(index)).form == long { // the chunk stays as it is
+		replaced, _ := e.m.Get(longKey(index))
+		e.longBytes -= uint64(len(replaced))
+		e.setLong(index, text)
+		return
+	}
 	if !ok {
 		e.setInChunk(index, [][]byte{text})
 		return
@@ -82,13 +88,18 @@ func (e *editor) setInChunk(index uint64, texts [][]byte) {
 	e.length = max(e.length, index+uint64(len(texts)))
 	for i, text := range texts {
 		if len(text) > maxShort {
-			k, name := longKey(index + uint64(i))
-			e.m.Set(k, name, text)
-			e.longBytes += uint64(len(text))
-			e.c.Pause(chunkWork + len(text)/bytesPerWork)
+			e.setLong(index+uint64(i), text)
 		}
 	}
 	e.c.Pause(chunkWork + len(texts))
+}
+
+// setLong stores the text of a long element.
+func (e *editor) setLong(index uint64, text []byte) {
+	k, name := longKey(index)
+	e.m.Set(k, name, text)
+	e.longBytes += uint64(len(text))
+	e.c.Pause(chunkWork + len(text)/bytesPerWork)
 }
 
 // open decodes a chunk without the elements in some slots, and returns those slots that held long elements. The caller
@@ -175,6 +186,9 @@ func (e *editor) ranks(low, high uint64) (rank, n int) {
 // setInPlace sets an existing element if that keeps the length of its chunk, and reports whether it did. It is much
 // faster than an editor.
 func setInPlace(v module.MapValue, index uint64, text []byte) bool {
+	if len(text) > maxShort {
+		return false
+	}
 	old, _ := v.Map().Get(chunkKey(index), nil)
 	var room [8]byte
 	s, ok := chunk(old).splice(slotOf(index), text, &room)

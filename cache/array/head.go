@@ -22,8 +22,8 @@ func parseHead(b []byte) head {
 	if len(b) < headBytes {
 		return head{}
 	}
-	word := binary.LittleEndian.Uint64
-	return head{word(b), word(b[8:]), word(b[16:]), word(b[24:])}
+	le := binary.LittleEndian
+	return head{le.Uint64(b), le.Uint64(b[8:]), le.Uint64(b[16:]), le.Uint64(b[24:])}
 }
 
 // put encodes the head in b, which must have headBytes.

@@ -110,7 +110,7 @@ func (p positions) read(scan module.Scan) {
 
 func (s span) appendPositions(m *types.Map, r *resp.Reply, pause module.Pause) {
 	appended := uint64(0)
-	s.elements(m, pause, func(index uint64, e element) (int, bool) {
+	appendElement := func(index uint64, e element) (int, bool) {
 		offset := index - s.low
 		if s.back {
 			offset = s.high - index
@@ -121,6 +121,18 @@ func (s span) appendPositions(m *types.Map, r *resp.Reply, pause module.Pause) {
 		e.reply(r)
 		appended++
 		return 1, true
+	}
+	s.chunks(m, pause, func(base uint64, c chunk, wanted slots) (slots, int, bool) {
+		first, n := wanted.lowest(), wanted.count()
+		if s.back || c.width() == 0 || base+uint64(first) != s.low+appended || wanted.highest() != first+n-1 {
+			return c.elements(m, base, wanted, s.back, appendElement)
+		}
+		from := c.slots().before(first) // consecutive integers need no test for each
+		for i := range n {
+			r.BulkInt(c.integer(from + i))
+		}
+		appended += uint64(n)
+		return 0, n, true
 	})
 	for ; appended < s.size(); appended++ {
 		r.Null()

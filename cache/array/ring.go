@@ -85,7 +85,8 @@ func Ring(c *module.MapCall) {
 	}
 	h, size, texts := parseHead(v.Head()), uint64(signed), c.Args[3:]
 	resizes := size < h.length || size > h.length && 0 < h.next && h.next < h.length
-	if at := h.next % size; !resizes && len(texts) == 1 && setInPlace(v, at, texts[0]) {
+	mayFit := len(texts) == 1 && len(texts[0]) <= len(numeral{}) // longer texts rarely have equal lengths
+	if at := h.next % size; !resizes && mayFit && setInPlace(v, at, texts[0]) {
 		setNext(v, at+1)
 		v.Event(module.ArrayEvent, "arring")
 		c.Reply.Int(int64(at))
@@ -154,8 +155,10 @@ func (b *backlog) collect(c *module.MapCall, m *types.Map, h *head, size uint64)
 }
 
 func (b *backlog) add(text []byte) {
-	if n := len(b.pieces); n == 0 || len(b.pieces[n-1]) >= backlogPiece {
-		b.pieces = append(b.pieces, nil)
+	if n := len(b.pieces); n == 0 {
+		b.pieces = append(b.pieces, nil) // most rings are small, so the first piece grows on demand
+	} else if len(b.pieces[n-1])+len(text)+4 > backlogPiece {
+		b.pieces = append(b.pieces, make([]byte, 0, max(backlogPiece, len(text)+4)))
 	}
 	last := &b.pieces[len(b.pieces)-1]
 	*last = binary.LittleEndian.AppendUint32(append(*last, text...), uint32(len(text)))

@@ -113,6 +113,15 @@ func (s span) count(m *types.Map, pause module.Pause, limit uint64) (n uint64) {
 	return min(n, limit)
 }
 
+// occupied reports whether the span has an element.
+func (s span) occupied(m *types.Map, pause module.Pause) bool {
+	if k := chunkKey(s.low); k == chunkKey(s.high) {
+		c, _ := m.Get(k, nil)
+		return chunk(c).slots()&s.slots(k) != 0
+	}
+	return s.count(m, pause, 1) > 0
+}
+
 // get returns the element at an index, with its content.
 func get(m *types.Map, index uint64) element {
 	c, _ := m.Get(chunkKey(index), nil)

@@ -75,7 +75,8 @@ func deleteSpans(c *module.MapCall, step int, event string) {
 	spanAt := func(i int) span { return between(validIndex(c.Args[i]), validIndex(c.Args[i+step-1])) }
 	h, first, most := parseHead(v.Head()), 0, uint64(0)
 	for i := 2; i < len(c.Args); i += step {
-		if most += min(spanAt(i).size(), h.count); first == 0 && spanAt(i).count(v.Map(), c.Pause, 1) > 0 {
+		s := spanAt(i)
+		if most += min(s.size(), h.count); first == 0 && s.occupied(v.Map(), c.Pause) {
 			first = i
 		}
 	}

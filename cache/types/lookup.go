@@ -24,6 +24,7 @@ type Lookup struct {
 	height int
 	sorted bool   // the container is a sorted set
 	wide   bool   // it is an ExpiringHash
+	inMap  bool   // it is a Map
 	index  bool   // the lookup is in its index, whose leaf names the leaf with the member
 	b      []byte // the last block
 	sum    byte   // of the bytes read, so that the compiler does not remove the reads
@@ -62,6 +63,20 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 	return true
 }
 
+// mapKeys is above all keys that LookupInMap may look for.
+const mapKeys = 1 << 62
+
+// LookupInMap is like Lookup for a key of a map, which must be below 2^62.
+func (s *Store) LookupInMap(l *Lookup, value []byte, k uint64) bool {
+	if len(value) < largeBytes || count(value) != large || value[2] < lowest {
+		return false
+	}
+	root := binary.LittleEndian.Uint32(value[4:])
+	*l = Lookup{store: s, annex: annexOf(value), root: root, block: root, height: int(value[2]), key: k, inMap: true,
+		high: mapKeys}
+	return true
+}
+
 // Next returns the block that Read will read, so that the owner of the memory can fetch those of all lookups together.
 func (l *Lookup) Next() (Memory, uint32) { return l.store.memories[l.annex], l.block }
 
@@ -72,6 +87,10 @@ func (l *Lookup) Read() {
 	n := count(b)
 	if l.height == 0 {
 		l.wanted = b[:min(len(b), headBytes+(l.width()+1)*n)]
+		return
+	}
+	if l.high == mapKeys { // the range of keys is unknown, but the blocks on the right edge are usually cached
+		l.guess, l.wanted = lastBelow(b[headBytes:], itemBytes, n, l.key), nil
 		return
 	}
 	// Hashes are spread evenly, so the place of the key follows from its value. A binary search would wait for one line
@@ -107,7 +126,9 @@ func (l *Lookup) child() uint32 {
 	}
 	for ; i+1 < count(b); i++ {
 		if next := itemAt(b, i+1).key; next > l.key {
-			l.high = min(next, hashes) // an ExpiringHash also has keys that are no hashes
+			if l.high = min(next, mapKeys); !l.inMap {
+				l.high = min(next, hashes) // an ExpiringHash also has keys that are no hashes
+			}
 			break
 		}
 	}
@@ -135,9 +156,10 @@ func (l *Lookup) Find() {
 	if l.sorted {
 		return
 	}
-	*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, 0, l.key}
 	b, width, n := l.b, l.width(), count(l.b)
-	if i := firstFrom(b, width, n, l.key); i < n {
+	i := firstFrom(b, width, n, l.key)
+	*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, uint32(i), l.key}
+	if i < n {
 		from := min(offset(b, width, i), len(b))
 		// The length byte suffices, because the processor prefetches the rest of a long entry by itself.
 		l.wanted = b[from:min(from+int(b[headBytes+width*n+i]), len(b))]
@@ -146,7 +168,7 @@ func (l *Lookup) Find() {
 
 // width returns the bytes of a key in the leaf.
 func (l *Lookup) width() int {
-	if l.sorted || l.wide {
+	if l.sorted || l.wide || l.inMap {
 		return 8
 	}
 	return 4

@@ -69,12 +69,47 @@ func (m *Map) At(rank int) (k uint64, name, value []byte) {
 // Set sets the value of a key, and reports whether the key is new.
 func (m *Map) Set(k uint64, name, value []byte) (added bool) {
 	e := m.s.pairEntry(name, value)
+	if m.replaceKnown(k, e) {
+		return false
+	}
 	var p path
 	if m.find(&p, k, m.name(e)) {
 		m.replace(&p, k, e)
 		return false
 	}
 	m.insert(&p, k, e)
+	return true
+}
+
+// replaceKnown replaces an entry that Get has just found, without a search. It returns false, and changes nothing, if
+// the entry is not known or its leaf might have to be split or merged.
+func (m *Map) replaceKnown(k uint64, e []byte) bool {
+	leaf := m.leafOf(k)
+	if leaf == 0 {
+		return false
+	}
+	b, i := m.at(leaf), int(m.s.knownAt(k).place)
+	if i >= count(b) || key(b, m.width, i) != k {
+		return false
+	}
+	old := entry(b, m.width, i)
+	before, growth := used(b), cost(m.width, len(e))-cost(m.width, len(old))
+	if after := before + growth; string(m.name(old)) != string(m.name(e)) || after > m.s.leaf && count(b) > 1 ||
+		after < m.s.leaf/3 && growth < 0 {
+		return false
+	}
+	if growth == 0 {
+		copy(entry(m.edit(leaf), m.width, i), e)
+		return true
+	}
+	b = m.change(leaf, before+max(growth, 0))
+	cut(b, m.width, i, i+1)
+	put(b, m.width, i, k, e)
+	if growth > 0 {
+		m.gain(growth)
+	} else {
+		m.fit(leaf)
+	}
 	return true
 }
 

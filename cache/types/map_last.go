@@ -6,10 +6,20 @@ package types
 // lastLeaf returns the number of the last leaf.
 func (m *Map) lastLeaf() uint32 {
 	m.flush()
+	if m.height == 0 {
+		return m.root
+	}
+	known := &m.s.last
+	if m.view == nil && known.root == m.root && known.annex == m.annex && known.version == m.s.version {
+		return known.leaf
+	}
 	block := m.root
 	for range m.height {
 		b := m.at(block)
 		block = itemAt(b, count(b)-1).child
+	}
+	if m.view == nil {
+		*known = knownLeaf{version: m.s.version, annex: m.annex, root: m.root, leaf: block}
 	}
 	return block
 }

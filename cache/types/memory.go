@@ -37,6 +37,7 @@ type Store struct {
 	doomed    []doomed
 	version   uint64 // counts the blocks that trees got or lost
 	known     [knownLeaves]knownLeaf
+	last      knownLeaf // the last result of Map.lastLeaf
 
 	// Pause, if set, is called after each restWork of Container.Rest, with the container that is being built.
 	Pause func(Container)
