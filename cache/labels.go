@@ -21,7 +21,9 @@ func (it item) series(v *types.Container) (timeseries.Series, bool) {
 
 // relabel must be called after an item has received a map, or the labels or links of a series have changed. It reports
 // whether the item is a series with links.
-func (it item) relabel() (linked bool) {
+func (it item) relabel() (linked bool) { return it.ok() && it.kind() == kindMap && it.relabelMap() }
+
+func (it item) relabelMap() (linked bool) {
 	var v types.Container
 	series, ok := it.series(&v)
 	if !ok {

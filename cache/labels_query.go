@@ -121,23 +121,34 @@ func (q *LabelQuery) visitAll(s *Space, candidates []*labelindex.Entry) {
 	m := &q.match
 	m.s, m.c = s, q.call
 	defer m.abandonView() // a job may be unwound by any goroutine
-	for _, e := range candidates {
-		if q.Pause(q.query.CandidateWork()); q.Fault() != "" {
+	for some := range slices.Chunk(candidates, stagedSeries) {
+		if q.Pause(len(some) * q.query.CandidateWork()); q.Fault() != "" {
 			return
 		}
-		if !q.query.MayMatch(e) || !m.find(e.Key) || !q.query.Matches(m.series.Labels()) {
-			continue
+		m.warmed += labelindex.Warm(some)
+		some = slices.DeleteFunc(some, func(e *labelindex.Entry) bool { return !q.query.MayMatch(e) })
+		if len(some) > 1 {
+			m.stage(some)
 		}
-		switch listsKeys := q.query.Kind == labelquery.Keys; {
-		case q.readable == nil || q.readable(m.key.Bytes):
-			if !listsKeys {
-				m.touch()
+		for _, e := range some {
+			if q.Fault() == "" && m.find(e.Key) && q.query.Matches(m.series.Labels()) {
+				q.visit(m)
 			}
-			q.Add(m)
-			m.releaseView()
-		case !listsKeys:
-			q.Fail(errUnreadable)
 		}
+	}
+}
+
+// visit adds a series that matches, if the user may read it.
+func (q *LabelQuery) visit(m *labelMatch) {
+	switch listsKeys := q.query.Kind == labelquery.Keys; {
+	case q.readable == nil || q.readable(m.key.Bytes):
+		if !listsKeys {
+			m.touch()
+		}
+		q.Add(m)
+		m.releaseView()
+	case !listsKeys:
+		q.Fail(errUnreadable)
 	}
 }
 
@@ -151,6 +162,41 @@ type labelMatch struct {
 	stored types.Container
 	series timeseries.Series
 	view   *Remainder // holds the pinned series, so that Space.Free can release it; may be nil
+
+	names  []byte // scratch memory of stage
+	warmed uint32 // keeps the compiler from removing reads
+}
+
+// stagedSeries is the number of series that are looked up together. Each takes two of the ways of a stages.
+const stagedSeries = stageKeys / 2
+
+// stage brings some series into the processor's cache, one step at a time for all of them: see stage.go. The labels
+// are in the first leaf, and the newest samples in the last.
+func (m *labelMatch) stage(entries []*labelindex.Entry) {
+	s, keys := m.s, make([]Key, len(entries), stagedSeries)
+	m.names = m.names[:0]
+	for i, e := range entries {
+		m.names = append(m.names, e.Key...)
+		s.layout.SetKey(&keys[i], m.names[len(m.names)-len(e.Key):])
+	}
+	w, n := &s.store(&keys[0]).stages, 0
+	for i := range keys {
+		w.addKey(s, m.c.DB, &keys[i])
+	}
+	w.walk()
+	for i := range keys {
+		it := s.locate(m.c.DB, &keys[i])
+		if it.ok() && it.kind() == kindMap && it.d.st.containers.LookupEdge(&w.ways[n], it.d.st.value(it.s)) {
+			w.ways[n+1], n = w.ways[n], n+2
+		}
+	}
+	for more := n > 0; more; {
+		w.fetchBlocks(w.ways[:n])
+		more = false
+		for i := range n {
+			more = w.ways[i].DescendEdge(i%2 == 1) || more
+		}
+	}
 }
 
 // find looks up a key, and reports whether it is a time series.

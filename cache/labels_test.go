@@ -29,9 +29,9 @@ func (tc *testClient) mustDo(commands string) {
 	}
 }
 
-// throughCut returns a client of a new keyspace that has loaded a cut of this one.
-func (tc *testClient) throughCut() *testClient {
-	next, cut := newSplitClient(tc.t, 2), tc.all.Cut()
+// loadedFrom returns a client of a new keyspace, whose shards can split, that has loaded a cut.
+func (tc *testClient) loadedFrom(cut *Cut) *testClient {
+	next := newSplitClient(tc.t, 2)
 	next.now = tc.now
 	for owner := range cut.parts {
 		for done := false; !done; {
@@ -84,7 +84,7 @@ func TestTheLabelIndexFollowsTheKeys(t *testing.T) {
 			case 11, 12, 13:
 				divideSome(tc.all, r, 1000)
 			case 14:
-				tc = tc.throughCut()
+				tc = tc.loadedFrom(tc.all.Cut())
 			case 15:
 				tc.do("DEL", k)
 				tc.do("TS.CREATE", k, "LABELS", "color", color())

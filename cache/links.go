@@ -125,7 +125,6 @@ func (m *mapCall) Linked(from int, name []byte, t *module.MapType) (module.MapVa
 		it.use(c)
 	case s.createsLinked(c):
 		s.links.add(k)
-		s.store(own).noteRevived() // a Redis replica may have another policy, so it needs the values
 		c.relinks = true
 	}
 	v := m.valueOf(k, it, t)

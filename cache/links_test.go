@@ -39,7 +39,7 @@ func TestOnlyCallsOnLinkedKeysFollowLinks(t *testing.T) {
 		}
 	}
 	check(tc)
-	check(tc.throughCut())
+	check(tc.loadedFrom(tc.all.Cut()))
 
 	for key, want := range map[string]bool{"a": true, "text": false} {
 		restore := tc.batch("RESTORE", "d", "0", string(tc.decoded("DUMP "+key).Text))
@@ -91,20 +91,27 @@ func TestASplitEndsOnlyTheRulesAcrossSlots(t *testing.T) {
 	assert.Equal(t, "[[:0 +5]]", tc.decoded("TS.RANGE {x}b - +").String())
 }
 
+// Redis 8.8 keeps such a rule too, but its LATEST finds no open bucket outside database 0.
+func TestARuleAndItsOpenBucketMoveToAnotherDatabase(t *testing.T) {
+	for _, commands := range []string{"MOVE a 1; MOVE b 1", "SWAPDB 0 1"} {
+		tc := newTestClient(t)
+		tc.mustDo(ruleFromAToB + "; TS.ALTER b LABELS x y;" + commands)
+		tc.db = 1
+		tc.mustDo("TS.ADD a 10 1")
+		assert.Equal(t, "[[:0 +5] [:10 +1]]", tc.decoded("TS.RANGE b - + LATEST").String(), commands)
+		assert.Equal(t, `[["b" [] [:10 +1]]]`, tc.decoded("TS.MGET LATEST FILTER x=y").String(), commands)
+	}
+}
+
 func TestACutKeepsTheOldDestination(t *testing.T) {
 	tc := newTestClient(t)
 	tc.mustDo(ruleFromAToB)
-	cut, loaded := tc.all.Cut(), newTestClient(t)
+	cut := tc.all.Cut()
 	tc.mustDo("TS.ADD a 10 1; RENAME a c")
-	for owner := range cut.parts {
-		for done := false; !done; {
-			var items Items
-			done = cut.Step(owner, &items)
-			require.NoError(t, loaded.all.Load(&items, tc.now))
-		}
-	}
+	loaded := tc.loadedFrom(cut)
 	assert.Equal(t, "[]", loaded.decoded("TS.RANGE b - +").String())
-	assert.Equal(t, "[[:0 +5]]", loaded.decoded("TS.RANGE b - + LATEST").String())
+	b := loaded.all.layout.Key([]byte("b"))
+	assert.Equal(t, [][]byte{[]byte("a")}, loaded.all.locate(0, &b).linkedNames())
 }
 
 func TestAWriteToADestinationCountsAsAUse(t *testing.T) {

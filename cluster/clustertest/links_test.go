@@ -88,6 +88,18 @@ func TestScenarioARuleAcrossSlotsBlocksTheFirstSplitAfterARestart(t *testing.T) 
 	})
 }
 
+// A follower forwards a transaction with WATCH to the leader, which does not know the user.
+func TestScenarioAForwardedLabelQueryKeepsTheUsersKeyPatterns(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		_, followers := w.roles()
+		c := w.talk(followers[0])
+		c.sayAll("TS.CREATE open LABELS a b; TS.CREATE secret LABELS a b; ACL SETUSER app on nopass +@all ~open; WATCH open")
+		assert.Equal(t, `[["open" "secret"]]`, c.exec("TS.QUERYINDEX a=b"))
+		c.sayAll("AUTH app x; WATCH open")
+		assert.Equal(t, `[["open"]]`, c.exec("TS.QUERYINDEX a=b"))
+	})
+}
+
 func TestScenarioAnyNodeAnswersALabelQueryCompletelyOrNotAtAll(t *testing.T) {
 	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 5, Factor: 1}, func(t *testing.T, w *World) {

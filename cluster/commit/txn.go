@@ -147,7 +147,7 @@ func (e *proposal) changes(client Sender, space *cache.Space) bool {
 			if len(c.Keys) == 0 || c.Cmd.Undeclared || c.Cmd.Scope == cache.ScopeAll || comparisons > maxComparisons {
 				return true
 			}
-			if c.Cmd.Has(cache.CreatesLinked) || c.Cmd.Has(cache.LinkTraits) && space.FollowsLinks(c) { // this entry may have other settings than space
+			if mayWriteUnnamed(c, space) {
 				return true
 			}
 			for i := range c.Keys {
@@ -158,6 +158,12 @@ func (e *proposal) changes(client Sender, space *cache.Space) bool {
 		}
 	}
 	return false
+}
+
+// mayWriteUnnamed reports whether a compaction rule may make a call change keys that it does not name. Its entry may
+// have a ts-compaction-policy that space does not know yet.
+func mayWriteUnnamed(c *cache.Call, space *cache.Space) bool {
+	return c.Cmd.Has(cache.CreatesLinked) || c.Cmd.Has(cache.LinkTraits) && space.FollowsLinks(c)
 }
 
 // misses reports whether the transaction must be skipped because its entry landed at the wrong index.

@@ -156,14 +156,19 @@ func (r *labelRequest) scanConfirmed(a *shardActor, numbers []int, shards []read
 			next()
 		})
 	}
-	work.run(func() { q.Scan(a.space, numbers) }, resume, func() {
+	var partial []byte
+	scan := func() {
+		q.Scan(a.space, numbers)
+		partial = q.Partial()
+	}
+	work.run(scan, resume, func() {
 		switch {
 		case stopped != nil:
 			done(nil, stopped)
 		case q.Fault() != "":
 			done(nil, indexset.Refusal(q.Fault()))
 		default:
-			done(q.Partial(), nil)
+			done(partial, nil)
 		}
 	})
 }

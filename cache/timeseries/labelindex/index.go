@@ -52,8 +52,23 @@ func (e *Entry) find(term Term) (int, bool) {
 
 // Has reports whether the series had a term when it was indexed.
 func (e *Entry) Has(term Term) bool {
-	_, found := e.find(term)
-	return found
+	for _, m := range e.terms {
+		if m.term >= term {
+			return m.term == term
+		}
+	}
+	return false
+}
+
+// Warm reads the memory of some entries, so that the processor waits for all of them at once. The result has no
+// meaning, but the caller must store it.
+func Warm(entries []*Entry) (sum uint32) {
+	for _, e := range entries {
+		if sum += uint32(e.terms[0].at); len(e.Key) > 0 {
+			sum += uint32(e.Key[0])
+		}
+	}
+	return sum
 }
 
 // Index holds the series of one database in one shard. The zero value is empty.

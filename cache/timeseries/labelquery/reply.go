@@ -47,13 +47,8 @@ func (r *Result) replySeries(to *resp.Reply, series record) {
 		fields++
 	}
 	beginElement(to, series.key, fields)
+	r.inPieces(series.body, to.Raw)
 	r.Pause(recordWork)
-	for rest := series.body; len(rest) > 0; {
-		n := min(len(rest), stepWork*bytesPerWork)
-		to.Raw(rest[:n])
-		r.Pause(n / bytesPerWork)
-		rest = rest[n:]
-	}
 }
 
 // appendLabels appends those of the labels that the query asks for.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"sync"
 
 	"duva/cache/module"
 	"duva/cache/timeseries"
@@ -50,13 +51,13 @@ type Result struct {
 
 	q      *Query
 	chunks [][]byte // encoded records
+	stored int      // records from Add
 	bytes  int
 	limit  int // MaxBytes, except in tests
 	fault  string
 
-	body    resp.Reply // of the record that is being added
-	scanner *timeseries.Scanner
-	rows    timeseries.Rows
+	body resp.Reply // of the record that is being added
+	rows timeseries.Rows
 }
 
 // NewResult returns an empty result for a client that uses the given protocol version.
@@ -126,21 +127,23 @@ func (r *Result) openBucket(m Match) *timeseries.Sample {
 	return m.OpenBucket()
 }
 
+// scanners saves a short query from allocating a Scanner, which takes 30 KB.
+var scanners = sync.Pool{New: func() any { return new(timeseries.Scanner) }}
+
 // scan runs the range query on a series, and leaves its result in r.rows.
 func (r *Result) scan(m Match) {
-	if r.scanner == nil {
-		r.scanner = new(timeseries.Scanner)
-	}
+	scanner := scanners.Get().(*timeseries.Scanner)
+	defer scanners.Put(scanner)
 	r.rows.Reset()
 	work := 0
-	fault := r.scanner.Scan(&r.q.ranges, m.Series(), r.openBucket(m), &r.rows, func(done int) {
+	fault := scanner.Scan(&r.q.ranges, m.Series(), r.openBucket(m), &r.rows, func(done int) {
 		if work += done; work < stepWork { // a short scan needs no view
 			return
 		}
 		m.Pin()
 		r.Pause(work)
 		if work = 0; !r.fits(8 * (len(r.rows.Times) + len(r.rows.Values))) {
-			r.scanner.Stop()
+			scanner.Stop()
 		}
 	})
 	if fault != "" {
@@ -167,6 +170,7 @@ func (r *Result) store(key, group []byte) {
 	if !r.fits(recordBytes + size) {
 		return
 	}
+	r.stored++
 	r.bytes += recordBytes + size
 	size += 3 * binary.MaxVarintLen32
 	last := len(r.chunks) - 1
@@ -175,8 +179,22 @@ func (r *Result) store(key, group []byte) {
 		last++
 	}
 	chunk := appendField(appendField(r.chunks[last], key), group)
-	r.chunks[last] = r.body.AppendTo(binary.AppendUvarint(chunk, uint64(r.body.Len())))
-	r.Pause(recordWork + size/bytesPerWork)
+	chunk = binary.AppendUvarint(chunk, uint64(r.body.Len()))
+	r.body.Range(resp.Mark{}, r.body.Mark(), func(part []byte) {
+		r.inPieces(part, func(piece []byte) { chunk = append(chunk, piece...) })
+	})
+	if r.fault == "" {
+		r.chunks[last] = chunk
+	}
+	r.Pause(recordWork)
+}
+
+// inPieces passes b to write in pieces, and pauses after each.
+func (r *Result) inPieces(b []byte, write func(piece []byte)) {
+	for piece := range slices.Chunk(b, stepWork*bytesPerWork) {
+		write(piece)
+		r.Pause(len(piece) / bytesPerWork)
+	}
 }
 
 func appendField(to, field []byte) []byte {
@@ -192,8 +210,18 @@ func cutField(from []byte) (field, rest []byte) {
 	return from[n:][:size], from[n+int(size):]
 }
 
-// Partial encodes the series that have been added or merged, for Merge. The caller must check Fault first.
-func (r *Result) Partial() []byte { return slices.Concat(r.chunks...) }
+// Partial encodes the series that have been added or merged, for Merge. It is only valid if there is no Fault.
+func (r *Result) Partial() []byte {
+	size := 0
+	for _, chunk := range r.chunks {
+		size += len(chunk)
+	}
+	partial := make([]byte, 0, size)
+	for _, chunk := range r.chunks {
+		r.inPieces(chunk, func(piece []byte) { partial = append(partial, piece...) })
+	}
+	return partial
+}
 
 // Merge adds the Partial of a result for the same query and protocol version. It retains partial.
 func (r *Result) Merge(partial []byte) {
@@ -204,7 +232,8 @@ func (r *Result) Merge(partial []byte) {
 }
 
 // sorted returns the records in the order of the reply: by group, and then by key.
-func (r *Result) sorted() (all []record) {
+func (r *Result) sorted() []record {
+	all := make([]record, 0, r.stored)
 	for _, rest := range r.chunks {
 		for len(rest) > 0 {
 			var next record
@@ -219,8 +248,11 @@ func (r *Result) sorted() (all []record) {
 			r.Pause(1)
 		}
 	}
+	comparisons := 0
 	slices.SortFunc(all, func(a, b record) int {
-		r.Pause(1)
+		if comparisons++; comparisons%stepWork == 0 {
+			r.Pause(stepWork / 2)
+		}
 		if order := bytes.Compare(a.group, b.group); order != 0 {
 			return order
 		}
