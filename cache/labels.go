@@ -31,7 +31,7 @@ func (it item) relabelMap() (linked bool) {
 	}
 	terms := make([]labelindex.Term, 0, 16)
 	for name, value := range series.Labels().All() {
-		terms = append(terms, labelindex.TermOf(name, value))
+		terms = append(terms, labelindex.TermOf(it.d.st.layout.hashLabel, name, value))
 	}
 	for range series.Destinations() {
 		terms = append(terms, labelindex.HasRules)
@@ -40,6 +40,9 @@ func (it item) relabelMap() (linked bool) {
 	it.d.setLabels(it.key(), terms)
 	return series.HasLinks()
 }
+
+// hashLabel implements labelindex.Hash.
+func (l *Layout) hashLabel(text []byte) uint64 { return hash(text, l.HashKey) }
 
 // register is like relabel, and also adds the key to the link filter if necessary.
 func (s *Space) register(k *Key, it item) {

@@ -52,14 +52,20 @@ func (c *Command) LimitedTo(readable func(key []byte) bool) *Command {
 	return &row
 }
 
-// briefCandidates is the most candidates for which a query without ranges is certain to be short.
-const briefCandidates = 100
+// briefCandidates is the most candidates for which a query first tries to finish without a Job, which would cost it a
+// coroutine and a reply buffer of its own.
+const briefCandidates = 128
 
 func runLabelQuery(s *Space, c *Call, readable func(key []byte) bool) {
-	done := 0
+	var q *LabelQuery
+	done, visiting := 0, true
 	q, err := NewLabelQuery(c, readable, func(work int) {
 		s.examined(c, work*copyWork)
-		if done += work; done > jobFrom>>s.halvings {
+		switch done += work; {
+		case done <= jobFrom>>s.halvings:
+		case visiting && s.takesLong(c, jobFrom):
+			q.Fail("the query runs again as a job")
+		default:
 			s.pause(c, work)
 		}
 	})
@@ -67,15 +73,17 @@ func runLabelQuery(s *Space, c *Call, readable func(key []byte) bool) {
 		c.Reply.Error(err.Error())
 		return
 	}
-	candidates := q.query.Candidates(labelIndexes(s.eachHome, c.DB))
-	if (len(candidates) > briefCandidates || q.query.Kind == labelquery.Ranges) && s.takesLong(c, jobFrom) {
+	candidates := q.query.Candidates(labelIndexes(s.eachHome, c.DB), s.layout.hashLabel)
+	if len(candidates) > briefCandidates && s.takesLong(c, jobFrom) {
 		return
 	}
 	if c.Marks&Scripted != 0 { // the order differs between replicas, but it decides the work, and which error comes first
 		slices.SortFunc(candidates, func(a, b *labelindex.Entry) int { return strings.Compare(a.Key, b.Key) })
 	}
 	q.visitAll(s, candidates)
-	q.Reply(c.Reply)
+	if visiting = false; !c.long {
+		q.Reply(c.Reply)
+	}
 }
 
 // LabelQuery is a running TS.QUERYINDEX, TS.MGET, TS.MRANGE or TS.MREVRANGE. A sharded cluster runs one for each shard
@@ -111,7 +119,7 @@ func (q *LabelQuery) Scan(s *Space, shards []int) {
 			}
 		}
 	}
-	q.visitAll(s, q.query.Candidates(labelIndexes(homes, q.call.DB)))
+	q.visitAll(s, q.query.Candidates(labelIndexes(homes, q.call.DB), s.layout.hashLabel))
 }
 
 const errUnreadable = "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the " +
@@ -121,7 +129,7 @@ func (q *LabelQuery) visitAll(s *Space, candidates []*labelindex.Entry) {
 	m := &q.match
 	m.s, m.c = s, q.call
 	defer m.abandonView() // a job may be unwound by any goroutine
-	for some := range slices.Chunk(candidates, stagedSeries) {
+	for some := range slices.Chunk(candidates, stageKeys) {
 		if q.Pause(len(some) * q.query.CandidateWork()); q.Fault() != "" {
 			return
 		}
@@ -163,45 +171,29 @@ type labelMatch struct {
 	series timeseries.Series
 	view   *Remainder // holds the pinned series, so that Space.Free can release it; may be nil
 
-	names  []byte // scratch memory of stage
 	warmed uint32 // keeps the compiler from removing reads
 }
 
-// stagedSeries is the number of series that are looked up together. Each takes two of the ways of a stages.
-const stagedSeries = stageKeys / 2
-
-// stage brings some series into the processor's cache, one step at a time for all of them: see stage.go. The labels
-// are in the first leaf, and the newest samples in the last.
+// stage brings up to stageKeys series into the processor's cache, one step at a time for all of them: see stage.go.
 func (m *labelMatch) stage(entries []*labelindex.Entry) {
-	s, keys := m.s, make([]Key, len(entries), stagedSeries)
-	m.names = m.names[:0]
-	for i, e := range entries {
-		m.names = append(m.names, e.Key...)
-		s.layout.SetKey(&keys[i], m.names[len(m.names)-len(e.Key):])
+	var w *stages
+	for _, e := range entries {
+		if m.setKey(e.Key); w == nil {
+			w = &m.s.store(&m.key).stages
+		}
+		w.addKey(m.s, m.c.DB, &m.key)
 	}
-	w, n := &s.store(&keys[0]).stages, 0
-	for i := range keys {
-		w.addKey(s, m.c.DB, &keys[i])
+	for i := range w.n {
+		w.keys[i].flags = Module // so that walk also reads their heads
 	}
 	w.walk()
-	for i := range keys {
-		it := s.locate(m.c.DB, &keys[i])
-		if it.ok() && it.kind() == kindMap && it.d.st.containers.LookupEdge(&w.ways[n], it.d.st.value(it.s)) {
-			w.ways[n+1], n = w.ways[n], n+2
-		}
-	}
-	for more := n > 0; more; {
-		w.fetchBlocks(w.ways[:n])
-		more = false
-		for i := range n {
-			more = w.ways[i].DescendEdge(i%2 == 1) || more
-		}
-	}
 }
+
+func (m *labelMatch) setKey(key string) { m.s.layout.SetKey(&m.key, append(m.key.Bytes[:0], key...)) }
 
 // find looks up a key, and reports whether it is a time series.
 func (m *labelMatch) find(key string) (ok bool) {
-	m.s.layout.SetKey(&m.key, append(m.key.Bytes[:0], key...))
+	m.setKey(key)
 	m.it, _ = m.s.find(m.c, &m.key)
 	m.series, ok = m.it.series(&m.stored)
 	return ok

@@ -29,6 +29,9 @@ func (tc *testClient) mustDo(commands string) {
 	}
 }
 
+// throughCut returns a client of a new keyspace that has loaded this one.
+func (tc *testClient) throughCut() *testClient { return tc.loadedFrom(tc.all.Cut()) }
+
 // loadedFrom returns a client of a new keyspace, whose shards can split, that has loaded a cut.
 func (tc *testClient) loadedFrom(cut *Cut) *testClient {
 	next := newSplitClient(tc.t, 2)
@@ -84,7 +87,7 @@ func TestTheLabelIndexFollowsTheKeys(t *testing.T) {
 			case 11, 12, 13:
 				divideSome(tc.all, r, 1000)
 			case 14:
-				tc = tc.loadedFrom(tc.all.Cut())
+				tc = tc.throughCut()
 			case 15:
 				tc.do("DEL", k)
 				tc.do("TS.CREATE", k, "LABELS", "color", color())
@@ -119,7 +122,7 @@ func requireNoStaleLabels(t *testing.T, s *Space, st *store) {
 		}
 		counted += d.labels.Bytes()
 		for _, color := range []string{"red", "green", "blue"} {
-			for _, e := range d.labels.List(labelindex.TermOf([]byte("color"), []byte(color))) {
+			for _, e := range d.labels.List(labelindex.TermOf(s.layout.hashLabel, []byte("color"), []byte(color))) {
 				k := s.layout.Key([]byte(e.Key))
 				it := s.locate(d.db, &k)
 				require.True(t, it.d == d && it.kind() == kindMap, e.Key)
@@ -133,7 +136,8 @@ func TestAppendingASampleLeavesTheLabelIndexAlone(t *testing.T) {
 	tc := newTestClient(t)
 	tc.mustDo("TS.CREATE k LABELS a b")
 	entry := func() *labelindex.Entry {
-		return labelIndexes(tc.all.eachHome, 0)[0].List(labelindex.TermOf([]byte("a"), []byte("b")))[0]
+		term := labelindex.TermOf(tc.all.layout.hashLabel, []byte("a"), []byte("b"))
+		return labelIndexes(tc.all.eachHome, 0)[0].List(term)[0]
 	}
 	before := entry()
 	tc.fillSeries("k", 1000)

@@ -39,7 +39,7 @@ func TestOnlyCallsOnLinkedKeysFollowLinks(t *testing.T) {
 		}
 	}
 	check(tc)
-	check(tc.loadedFrom(tc.all.Cut()))
+	check(tc.throughCut())
 
 	for key, want := range map[string]bool{"a": true, "text": false} {
 		restore := tc.batch("RESTORE", "d", "0", string(tc.decoded("DUMP "+key).Text))

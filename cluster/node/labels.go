@@ -211,15 +211,16 @@ func (w *slicedWork) run(f func(), schedule func(next func()), done func()) {
 
 const seriesLevel = 13 // the feature level that added time series
 
-// labelCommands are the node's commands for time series.
+// labelCommands are the node's commands for time series. As in Redis, they are not in the ACL category
+// timeseries.
 var labelCommands = []command{
-	{run: tsPart, Name: "ts._part", Flags: cache.SkipMonitor | cache.NoScript | cache.NoMulti | cache.Module,
-		Internal: true, Level: seriesLevel, Group: "timeseries", Since: "8.0.0", Traits: trait.ThisNode,
+	{run: tsPart, Name: "ts._part", Flags: cache.SkipMonitor | cache.NoScript | cache.NoMulti,
+		Internal: true, Level: seriesLevel, Group: "server", Since: "8.0.0", Traits: trait.ThisNode,
 		Complexity: "O(N) where N is the number of matching series",
 		Summary:    "Runs a part of a label query. Only the server itself sends it.",
 		Syntax:     "protocol:integer database:integer permissions:string shards:string argument:string [argument:string ...]"},
 	{run: func(_ *nodeActor, _ *Client, call *cache.Call) { call.Reply.OK() }, Name: "timeseries.refreshcluster",
-		Flags: cache.ReadOnly | cache.NoScript | cache.Module, Level: seriesLevel, Group: "timeseries", Since: "8.0.0",
+		Flags: cache.ReadOnly | cache.NoScript, Level: seriesLevel, Group: "server", Since: "8.0.0",
 		Traits: trait.ThisNode, Complexity: "O(1)",
 		Summary: "Does nothing, because every node already knows where the shards are."},
 }

@@ -15,22 +15,22 @@ package labelindex
 
 import (
 	"cmp"
-	"hash/maphash"
 	"math/bits"
 	"slices"
 )
 
-// Term stands for a label with a value. It is only valid within one process.
+// Term stands for a label with a value.
 type Term uint64
 
 // HasRules is an extra term for the sources of compaction rules.
 const HasRules Term = 0
 
-var seed = maphash.MakeSeed()
+// Hash is a keyed hash function, so that clients cannot choose labels that collide.
+type Hash func(text []byte) uint64
 
 // TermOf returns the term for a label.
-func TermOf(name, value []byte) Term {
-	return Term(bits.RotateLeft64(maphash.Bytes(seed, name), 29) ^ maphash.Bytes(seed, value))
+func TermOf(hash Hash, name, value []byte) Term {
+	return Term(bits.RotateLeft64(hash(name), 29) ^ hash(value))
 }
 
 // Entry is an indexed series.

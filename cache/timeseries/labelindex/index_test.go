@@ -1,6 +1,7 @@
 package labelindex
 
 import (
+	"hash/maphash"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -50,10 +51,11 @@ func TestListsMatchAModel(t *testing.T) {
 }
 
 func TestANameAndAValueAreNotInterchangeable(t *testing.T) {
-	a, b := []byte("a"), []byte("b")
-	assert.Equal(t, TermOf(a, b), TermOf([]byte("a"), []byte("b")))
-	assert.NotEqual(t, TermOf(a, b), TermOf(b, a))
-	assert.NotEqual(t, TermOf(a, a), TermOf(b, b))
+	a, b, seed := []byte("a"), []byte("b"), maphash.MakeSeed()
+	hash := func(text []byte) uint64 { return maphash.Bytes(seed, text) }
+	assert.Equal(t, TermOf(hash, a, b), TermOf(hash, []byte("a"), []byte("b")))
+	assert.NotEqual(t, TermOf(hash, a, b), TermOf(hash, b, a))
+	assert.NotEqual(t, TermOf(hash, a, a), TermOf(hash, b, b))
 }
 
 func TestBytesIsCloseToTheRealMemory(t *testing.T) {

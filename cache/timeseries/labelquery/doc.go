@@ -3,7 +3,7 @@
 //
 //	q, fault := labelquery.Parse(name, args)
 //	result := labelquery.NewResult(q, proto, pause)
-//	for _, e := range q.Candidates(indexes) {
+//	for _, e := range q.Candidates(indexes, hash) {
 //		// look up e.Key, and skip it unless q.Matches its labels
 //		result.Add(series)
 //	}

@@ -16,7 +16,7 @@ type filter struct {
 	anyValue bool     // the filter only tests whether the label is present
 	negated  bool
 
-	terms []labelindex.Term // for each value, if the filter selects
+	terms []labelindex.Term // for each value, if the filter selects; set by Candidates
 }
 
 // parseFilter parses a filter. The first = ends the label's name, so a value may contain more of them.
@@ -42,12 +42,6 @@ func parseFilter(arg []byte) (f filter, ok bool) {
 		f.values = slices.CompactFunc(f.values, bytes.Equal)
 		if len(f.values[0]) == 0 {
 			return f, false
-		}
-	}
-	if f.selects() {
-		f.terms = make([]labelindex.Term, len(f.values))
-		for i, value := range f.values {
-			f.terms[i] = labelindex.TermOf(f.name, value)
 		}
 	}
 	return f, true
@@ -78,7 +72,7 @@ func (q *Query) Matches(labels timeseries.Labels) bool {
 	return true
 }
 
-// MayMatch is a quick test that saves looking up most candidates that don't match.
+// MayMatch is a quick test that saves looking up most results of Candidates that don't match.
 func (q *Query) MayMatch(e *labelindex.Entry) bool {
 	for i := range q.filters {
 		if terms := q.filters[i].terms; len(terms) == 1 && !e.Has(terms[0]) {
@@ -97,11 +91,15 @@ func (q *Query) CandidateWork() int {
 // Candidates returns the series that pass the most selective filter. A series may appear twice if it has two labels of
 // the same name. The number of candidates does not depend on how the series are divided among the indexes, so it is the
 // same on all replicas.
-func (q *Query) Candidates(indexes []*labelindex.Index) []*labelindex.Entry {
+func (q *Query) Candidates(indexes []*labelindex.Index, hash labelindex.Hash) []*labelindex.Entry {
 	var best *filter
 	least := math.MaxInt
 	for i := range q.filters {
 		if f := &q.filters[len(q.filters)-1-i]; f.selects() { // clients tend to put the narrowest filter last
+			f.terms = make([]labelindex.Term, len(f.values))
+			for i, value := range f.values {
+				f.terms[i] = labelindex.TermOf(hash, f.name, value)
+			}
 			if n := f.count(indexes, least); n < least {
 				best, least = f, n
 			}
