@@ -24,9 +24,10 @@ type nearest struct {
 	expected [vector.Batch][]byte
 }
 
-// sketchedShare limits the share of an index's documents that a query with a sketched clause takes from the trees. If
-// they yield more, it is cheaper to scan the sketches and test only the nearest documents.
-const sketchedShare = 16
+// treeLimit returns the most candidates that a query with a sketched clause takes from the trees. If they yield more,
+// it is cheaper to scan the sketches and test only the nearest documents. That is so sooner for long vectors, which
+// cost more to measure and have more accurate sketches.
+func (x *Index) treeLimit(c *vectorClause) int { return x.count / min(max(len(c.vector)/64, 4), 16) }
 
 // sketchedClause returns a vector clause whose sketches can supply all candidates of the query, or none.
 func (q *request) sketchedClause() int {

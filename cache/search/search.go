@@ -191,7 +191,7 @@ func (s *Search) begin(x *Index) {
 	}
 	limit, sketched := x.count, s.q.sketchedClause()
 	if sketched != none {
-		limit /= sketchedShare
+		limit = x.treeLimit(s.q.vectors[sketched])
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
