@@ -142,7 +142,7 @@ func (t *writeTxn) collect(
 	length, messages, searched := 0, 0, false
 	oneSlot := sharded && (t.whole || !t.first.Cmd.Separable(t.first.Args))
 	t.each(func(c *cache.Call) {
-		searched = searched || c.Cmd.Group == "search"
+		searched = searched || c.Cmd.Group == "search" || c.Cmd.Has(cache.QueriesLabels)
 		if searched && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write { // the search runs after all writes
 			errMsg = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
