@@ -23,6 +23,6 @@
 // the query with every slot that the index doesn't cover yet. Small sets and logged scripts use only that plain scan,
 // whose result depends only on the contents: distances have the same bits on all CPUs, and ties are broken by name.
 //
-// There is no graph, except in files for Redis: see package graph. M is only stored, and the options CAS, NOTHREAD,
-// FILTER-EF and the EF of VADD have no effect.
+// There is no graph, except in files for Redis: see package graph. M only limits VLINKS, and the options CAS,
+// NOTHREAD and the EF of VADD have no effect.
 package vectorset

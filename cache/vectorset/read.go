@@ -105,7 +105,8 @@ func replyRaw(r *resp.Reply, q quantization, stored record) {
 	}
 }
 
-// Info implements VINFO. The fields that describe Redis's graph are those of a graph with one level.
+// Info implements VINFO. There is no graph, so max-level is the height that Redis's would typically have: each of its
+// levels holds a quarter of the elements below it.
 func Info(c *module.MapCall) {
 	_, s, ok := openKey(c)
 	if !ok {
@@ -120,7 +121,8 @@ func Info(c *module.MapCall) {
 		value int
 	}{
 		{"hnsw-m", s.hnswM}, {"vector-dim", s.dim}, {"projection-input-dim", s.inputDim}, {"size", s.count},
-		{"max-level", 0}, {"attributes-count", s.attributed}, {"vset-uid", 0}, {"hnsw-max-node-uid", s.count},
+		{"max-level", (bits.Len(uint(s.count)) - 1) / 2}, {"attributes-count", s.attributed}, {"vset-uid", 0},
+		{"hnsw-max-node-uid", s.count},
 	}
 	c.Reply.Map(1 + len(fields))
 	c.Reply.Simple("quant-type")

@@ -16,7 +16,8 @@ type criteria struct {
 	radius float32        // the largest distance
 	filter *filter.Filter // may be nil
 	exact  bool
-	effort int // the option EF
+
+	effort, filterEffort int // the options EF and FILTER-EF; the latter is 0 by default
 }
 
 // search finds the elements nearest to a record. It runs in short steps, and between them its map may be replaced with

@@ -14,6 +14,8 @@ import (
 const (
 	defaultCount  = 10
 	defaultEffort = 100
+
+	filterEffortPerMatch = 100 // times COUNT is Redis's default for FILTER-EF
 )
 
 // listing says how to reply with the matches of a search.
@@ -23,6 +25,19 @@ type listing struct {
 	// links selects the form of VLINKS: one level of a graph, which omits the element in slot itself.
 	links bool
 	slot  uint32
+
+	// filter, if not nil, is applied after the search, and the first count matches that pass it are listed.
+	filter *filter.Filter
+	count  int
+}
+
+// limitFilter obeys a FILTER-EF that asks for less effort than Redis's default: the filter then sees only that many of
+// the nearest elements. Any other search continues until it has enough matches.
+func (l *listing) limitFilter(c *criteria) {
+	if c.filter != nil && !c.exact && c.filterEffort > 0 && c.filterEffort/filterEffortPerMatch < c.count {
+		l.filter, l.count = c.filter, c.count
+		c.filter, c.count = nil, c.filterEffort
+	}
 }
 
 // Similar implements VSIM.
@@ -45,6 +60,7 @@ func Similar(c *module.MapCall) {
 		c.Reply.Error(text)
 		return
 	}
+	l.limitFilter(&wanted)
 	q := beginSearch(c, v, s)
 	if !s.encode(q.probe.from, components) {
 		c.Reply.Error(errNorm)
@@ -128,7 +144,7 @@ func (c *criteria) set(option, value []byte) string {
 			return errEF
 		}
 	case module.Is(option, "filter-ef"):
-		if _, ok = parsePositive(value); !ok {
+		if c.filterEffort, ok = parsePositive(value); !ok {
 			return "ERR invalid FILTER-EF"
 		}
 	case module.Is(option, "filter"):
@@ -142,8 +158,8 @@ func (c *criteria) set(option, value []byte) string {
 	return ""
 }
 
-// Links implements VLINKS. There is no graph, so it replies with as many nearest neighbors as Redis's lowest level has
-// room for.
+// Links implements VLINKS. There is no graph, so it replies with the M nearest neighbors, to which Redis links a new
+// element.
 func Links(c *module.MapCall) {
 	scores := len(c.Args) == 4 && module.Is(c.Args[3], "withscores")
 	if len(c.Args) > 3 && !scores {
@@ -161,7 +177,7 @@ func Links(c *module.MapCall) {
 	}
 	q := beginSearch(c, v, s)
 	copy(q.probe.from, s.record(slot))
-	q.start(criteria{count: 2*s.hnswM + 1, radius: 2, effort: defaultEffort})
+	q.start(criteria{count: s.hnswM + 1, radius: 2, effort: defaultEffort})
 	listing{scores: scores, links: true, slot: uint32(slot)}.run(c, v, q)
 }
 
@@ -182,7 +198,7 @@ func (l listing) run(c *module.MapCall, v module.MapValue, q *search) {
 	for q.phase != done && work < directWork {
 		work += q.step()
 	}
-	if c.Pause(work); q.phase == done && len(q.best) <= maxReused {
+	if c.Pause(work); q.phase == done && len(q.best) <= maxReused && l.filter == nil {
 		l.reply(c.Reply, q, c.Pause)
 		return
 	}
@@ -200,6 +216,16 @@ func (l listing) reply(r *resp.Reply, q *search, pause module.Pause) {
 		r.Array(1)
 		matches = slices.DeleteFunc(matches, func(m vector.Match) bool { return m.ID == l.slot })
 		matches = matches[:min(len(matches), q.count-1)]
+	}
+	if l.filter != nil {
+		q.filter = l.filter
+		matches = slices.DeleteFunc(matches, func(m vector.Match) bool {
+			q.work = 0
+			passes := q.accepts(m.ID)
+			pause(q.work)
+			return !passes
+		})
+		matches = matches[:min(len(matches), l.count)]
 	}
 	both := l.scores && l.attributes
 	switch {
