@@ -199,7 +199,7 @@ func TestRestoreChecksValuesOfModules(t *testing.T) {
 		return string(new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: name, Version: 2, Fields: fields}))
 	}
 	for reason, p := range map[string]string{
-		"a module value: not supported":                payload("vectorset", half),
+		"a module value: not supported":                payload("graphdata", half),
 		"test-note, version 2: it is too loud":         payload("test-note", half, text("no!")),
 		"test-note, version 2: a field is missing":     payload("test-note", text("no")),
 		"test-note, version 2: it has too many fields": payload("test-note", half, text("no"), half),

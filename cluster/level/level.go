@@ -34,11 +34,15 @@ const FewMembers = 32
 
 // Level 13, of release 2.0.0.
 //
+//   - bloom.redisSizeLevel: BF.INFO reports the same size as Redis
+//   - cache.mapsLevel: arrays, time series, vector sets, cuckoo filters, count-min sketches, Top-K lists and t-digests
+//     exist, with their exact encodings in snapshots, and an entry records their settings
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
 //   - cache.sieveLevel: a script is not charged for the lookups that SDIFF and ZDIFF skip
 //   - cache.validPaddingLevel: an invalid SETBIT, SETRANGE or BITFIELD needs no room in a script's memory budget
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it
+//   - script.versionLevel: scripts see the Redis version 8.8.0
 const (
 	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
 	// the configuration takes effect at a restart.
