@@ -256,9 +256,31 @@ func (s *Search) sweep() (work int) {
 }
 
 func (s *Search) beginComparing() (work int) {
+	work = 10 * len(s.candidates)
+	if s.found.limit < Anywhere {
+		work += s.refineAll()
+	}
 	s.candidates.heapify()
-	s.comparing = len(s.candidates) > 0
-	return 10 * len(s.candidates)
+	if s.comparing = len(s.candidates) > 0; !s.comparing {
+		s.dropCandidates()
+	}
+	return work
+}
+
+// refineAll drops the candidates that their details rule out. Once there is a limit, most need refining anyway, and
+// passing them through the heap would cost more than that.
+func (s *Search) refineAll() (work int) {
+	kept := s.candidates[:0]
+	for _, c := range s.candidates {
+		if c.suspect != 0 {
+			c.bound, c.suspect = s.estimator.refine(s.suspects[c.suspect-1]), 0
+		}
+		if c.bound <= s.found.limit {
+			kept = append(kept, c)
+		}
+	}
+	s.candidates = kept
+	return len(s.suspects) * (20 + s.index.dim/12)
 }
 
 // compare measures the most promising candidates.
