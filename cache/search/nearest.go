@@ -25,9 +25,14 @@ type nearest struct {
 }
 
 // treeLimit returns the most candidates that a query with a sketched clause takes from the trees. If they yield more,
-// it is cheaper to scan the sketches and test only the nearest documents. That is so sooner for long vectors, which
-// cost more to measure and have more accurate sketches.
-func (x *Index) treeLimit(c *vectorClause) int { return x.count / min(max(len(c.vector)/64, 4), 16) }
+// it is cheaper to scan the sketches and test only the nearest documents. That is so sooner if each candidate costs a
+// key lookup, and the sketches rule out most: those of long vectors, or with the margin of an approximate search.
+func (x *Index) treeLimit(c *vectorClause) int {
+	if f := &x.def.fields[c.field]; f.vector.Approximate && !f.copied() {
+		return x.count / 16
+	}
+	return x.count / min(max(len(c.vector)/64, 4), 16)
+}
 
 // sketchedClause returns a vector clause whose sketches can supply all candidates of the query, or none.
 func (q *request) sketchedClause() int {
