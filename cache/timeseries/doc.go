@@ -42,6 +42,6 @@
 // # Design
 //
 // The tail could be compressed as well, as in Redis. It would take a third of the memory, but a late sample or a query
-// for recent samples would have to decode it from its start. CHUNK_SIZE and ENCODING are stored for TS.INFO and for
-// Redis, and don't affect the format.
+// for recent samples would have to decode it from its start. CHUNK_SIZE is stored for TS.INFO and for Redis, and
+// doesn't affect the format.
 package timeseries

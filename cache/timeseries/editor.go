@@ -64,14 +64,19 @@ func (e *editor) storeBlock(s Series, run samples) {
 	}
 }
 
-func (e *editor) encode(run samples) []byte {
-	e.encoded = e.codec.Append(e.encoded[:0], run.times, run.values)
+// encode returns a block for the series with the head h.
+func (e *editor) encode(h head, run samples) []byte {
+	if h.uncompressed() {
+		e.encoded = block.AppendRaw(e.encoded[:0], run.times, run.values)
+	} else {
+		e.encoded = e.codec.Append(e.encoded[:0], run.times, run.values)
+	}
 	e.work += encodeWork
 	return e.encoded
 }
 
 func (e *editor) seal(s Series, run samples) {
-	s.m.Set(blockKey(run.times[0]), nil, e.encode(run))
+	s.m.Set(blockKey(run.times[0]), nil, e.encode(s.head(), run))
 	head(s.m.EditLast()).countSealed(run.len(), len(e.encoded))
 }
 

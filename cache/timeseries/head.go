@@ -56,6 +56,7 @@ func (h head) sealedBytes() int64   { return integer(h[sealedBytesAt:]) }
 func (h head) tailSamples() int     { return int(binary.LittleEndian.Uint16(h[tailSamplesAt:])) }
 func (h head) setTailSamples(n int) { binary.LittleEndian.PutUint16(h[tailSamplesAt:], uint16(n)) }
 func (h head) hasRules() bool       { return h[flagsAt]&rulesFlag != 0 }
+func (h head) uncompressed() bool   { return h[flagsAt]&uncompressedFlag != 0 }
 func (h head) hasRoom() bool        { return tailAt+h.tailSamples()*sampleBytes < len(h) }
 func (h head) time(i int) int64     { return integer(h[tailAt+i*sampleBytes:]) }
 func (h head) sample(i int) Sample  { return Sample{h.time(i), double(h[tailAt+i*sampleBytes+8:])} }
@@ -73,7 +74,7 @@ func (h head) options() Options {
 		IgnoreValue:  double(h[ignoreValueAt:]),
 		ChunkBytes:   int64(binary.LittleEndian.Uint32(h[chunkBytesAt:])),
 		Duplicates:   Policy(h[policyAt]),
-		Uncompressed: h[flagsAt]&uncompressedFlag != 0,
+		Uncompressed: h.uncompressed(),
 	}
 }
 

@@ -241,7 +241,7 @@ func (l *loader) add(t int64, v float64) error {
 	}
 	l.last = t
 	if l.times, l.values = append(l.times, t), append(l.values, block.Canonical(v)); l.len() > maxTail {
-		l.out.Add(blockKey(l.times[0]), nil, l.encode(l.slice(0, block.MaxSamples)))
+		l.out.Add(blockKey(l.times[0]), nil, l.encode(l.head, l.slice(0, block.MaxSamples)))
 		l.head.countSealed(block.MaxSamples, len(l.encoded))
 		if l.remove(0, block.MaxSamples); l.Pause != nil {
 			l.Pause(decodeWork + encodeWork)

@@ -44,9 +44,11 @@ func (s Series) setEntry(key uint64, value []byte) {
 
 // create fills a map that has only an empty head.
 func (s Series) create(o Options, labels Labels) {
-	var h [tailAt]byte
-	head(h[:]).setOptions(o)
-	module.SetHead(s.m, h[:])
+	h := make(head, tailAt, tailAt+sampleBytes)
+	if h.setOptions(o); o.Uncompressed { // it trades memory for speed, so its first sample is added in place
+		h = h[:cap(h)]
+	}
+	module.SetHead(s.m, h)
 	s.setEntry(labelsKey, labels)
 }
 

@@ -7,6 +7,7 @@
 //	block    | samples u | last - first timestamp u | NaNs u | minimum 8 | maximum 8 | sum 8 | scale 1 | body |
 //
 //	body     scale 0 to 18   | times | NaN flags | digits | distances |
+//	         scale 253       | timestamp 8 | value 8 | for each sample
 //	         scale 254       | times | NaN flags | the bits of the doubles |
 //	         scale 255       | first value 8 | the codes of package chunk |
 //
@@ -47,6 +48,7 @@ func Canonical(v float64) float64 {
 var powers = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
 const (
+	rawScale   = 253
 	bitsScale  = 254
 	chunkScale = 255
 )
@@ -86,6 +88,12 @@ type Codec struct {
 func (c *Codec) Decode(k *Block, times []int64, values []float64) {
 	times, values = times[:k.Samples], values[:k.Samples]
 	scale, b := k.body[0], k.body[1:]
+	if scale == rawScale {
+		for i := range times {
+			times[i], values[i], b = int64(binary.LittleEndian.Uint64(b)), double(b[8:]), b[rawBytes:]
+		}
+		return
+	}
 	if scale == chunkScale {
 		r := chunk.NewReader(b[8:], k.First, double(b))
 		for i := range times {
@@ -179,6 +187,19 @@ func (c *Codec) Append(dst []byte, times []int64, values []float64) []byte {
 			return slices.Delete(dst, start, end)
 		}
 		return dst[:end]
+	}
+	return dst
+}
+
+// rawBytes is the size of an uncompressed sample.
+const rawBytes = 16
+
+// AppendRaw is like Codec.Append, but doesn't compress the samples, so the block is cheaper to change.
+func AppendRaw(dst []byte, times []int64, values []float64) []byte {
+	dst, _ = appendSummary(dst, times, values)
+	dst = append(dst, rawScale)
+	for i, t := range times {
+		dst = appendDouble(binary.LittleEndian.AppendUint64(dst, uint64(t)), values[i])
 	}
 	return dst
 }

@@ -126,3 +126,16 @@ func BenchmarkCodec(b *testing.B) {
 		})
 	}
 }
+
+func TestRawBlocksKeepEveryBit(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for shape := range shapes {
+		times, values := generate(r, shape, 1+r.IntN(MaxSamples), 1000)
+		encoded := AppendRaw(nil, times, values)
+		require.True(t, WellFormed(encoded))
+		assert.False(t, WellFormed(encoded[:len(encoded)-1]))
+		_, gotTimes, gotValues := decode(new(Codec), times[0], encoded)
+		assert.Equal(t, times, gotTimes)
+		assert.Equal(t, bitsOf(values), bitsOf(gotValues))
+	}
+}

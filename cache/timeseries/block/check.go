@@ -18,6 +18,9 @@ func WellFormed(b []byte) bool {
 		return len(c.rest) >= 8
 	}
 	n := int(samples)
+	if scale == rawScale {
+		return len(c.rest) == n*rawBytes
+	}
 	if n > 1 {
 		c.packed(n - 1)
 	}
