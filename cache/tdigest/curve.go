@@ -48,14 +48,11 @@ func (v *curve) point(i int) point {
 	return point{c.mean, middle, middle}
 }
 
-// defined reports whether the curve has quantiles. RedisBloom needs two values for them.
-func (v *curve) defined() bool { return v.weight > 1 }
-
 // quantile returns the value at which the curve reaches the fraction q of its height.
 func (v *curve) quantile(q float64) float64 {
 	height := float64(q * v.weight)
 	switch {
-	case !v.defined():
+	case v.weight == 0:
 		return math.NaN()
 	case v.list.len() == 1:
 		return v.list.first().mean
@@ -75,7 +72,7 @@ func (v *curve) quantile(q float64) float64 {
 // cdf returns the height of the curve at x, as a fraction of the total.
 func (v *curve) cdf(x float64) float64 {
 	switch {
-	case !v.defined():
+	case v.weight == 0:
 		return math.NaN()
 	case x < v.min:
 		return 0
@@ -110,8 +107,6 @@ func (v *curve) rank(x float64, reverse bool) int64 {
 		return -1
 	case x < v.min, x > v.max:
 		return int64(v.weight)
-	case !v.defined():
-		return math.MinInt64 // RedisBloom's NaN, converted to an integer
 	}
 	height := float64(v.cdf(x) * v.weight)
 	if reverse {
@@ -141,7 +136,7 @@ func (v *curve) byRank(rank float64, reverse bool) float64 {
 
 // trimmedMean returns the mean of the values between two quantiles.
 func (v *curve) trimmedMean(low, high float64) float64 {
-	if !v.defined() {
+	if v.weight == 0 {
 		return math.NaN()
 	}
 	from, to := math.Floor(low*v.weight), math.Ceil(high*v.weight)

@@ -100,6 +100,17 @@ func TestExtremeValuesDoNotOverflow(t *testing.T) {
 	assert.EqualValues(t, errOverflow, k.Do(Merge, words("k 3 k k k")...).Err())
 }
 
+// RedisBloom answers NaN until a digest has two values.
+func TestASingleValueIsEveryQuantile(t *testing.T) {
+	k := sketchtest.New(t, Type)
+	k.Do(Create, "k")
+	k.Do(Add, "k", "6")
+	assert.Equal(t, 6.0, k.Read(Quantile, "k", "0.99").List[0].Double())
+	assert.Equal(t, 6.0, k.Read(TrimmedMean, "k", "0.1", "0.9").Double())
+	assert.Equal(t, 0.5, k.Read(CDF, "k", "6").List[0].Double())
+	assert.Zero(t, k.Read(Rank, "k", "6").List[0].Int)
+}
+
 func TestASingleValueSurvivesADump(t *testing.T) {
 	k := sketchtest.New(t, Type)
 	k.Do(Create, "own")
