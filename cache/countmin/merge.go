@@ -16,7 +16,7 @@ const (
 	errSourceCount sketch.Error = "ERR CMS: wrong number of keys"
 	errWeightCount sketch.Error = "ERR CMS: wrong number of keys/weights"
 	errWeight      sketch.Error = "ERR CMS: invalid weight value"
-	errShapes      sketch.Error = "ERR CMS: width/depth is not equal"
+	errShapes      sketch.Error = "CMS: width/depth is not equal" // go-redis compares the whole text
 	errOverflow    sketch.Error = "ERR CMS: MERGE overflow"
 )
 
@@ -79,9 +79,9 @@ func parseWeights(args [][]byte) ([]int64, sketch.Error) {
 		return nil, errNoSources
 	case n == int64(len(args)):
 		return slices.Repeat([]int64{1}, len(args)), ""
-	case n > int64(len(args)) || !module.Is(args[n], "weights"):
+	case !slices.ContainsFunc(args, func(arg []byte) bool { return module.Is(arg, "weights") }):
 		return nil, errSourceCount
-	case 2*n+1 != int64(len(args)):
+	case n > int64(len(args)) || !module.Is(args[n], "weights") || 2*n+1 != int64(len(args)):
 		return nil, errWeightCount
 	}
 	weights := make([]int64, n)
