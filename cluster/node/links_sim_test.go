@@ -70,6 +70,26 @@ func TestRulesWorkAcrossShardActors(t *testing.T) {
 	})
 }
 
+// Without rules, each shard actor would run its part of such a pipeline by itself.
+func TestAPipelineOfOnlySamplesFollowsRules(t *testing.T) {
+	const series = 8
+	onSeveralActors(t, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		for i := range series {
+			expectReplies(t, d, fmt.Sprintf("TS.CREATE raw%[1]d => +OK\nTS.CREATE sum%[1]d => +OK\n"+
+				"TS.CREATERULE raw%[1]d sum%[1]d AGGREGATION sum 2 => +OK", i))
+		}
+		var adds [][]string
+		for i := range 5 * series {
+			adds = append(adds, []string{"TS.ADD", "raw" + strconv.Itoa(i%series), strconv.Itoa(i / series), "1"})
+		}
+		w.Pipeline(adds...).Wait()
+		for i := range series {
+			expectReplies(t, d, fmt.Sprintf("TS.RANGE sum%d - + => [[:0 +2] [:2 +2]]", i))
+		}
+	})
+}
+
 // The write to the source and the transaction may share a log entry.
 func TestATransactionNeverMissesAChangeToAWatchedDestination(t *testing.T) {
 	onSeveralActors(t, func(t *testing.T, w *nodetest.World) {

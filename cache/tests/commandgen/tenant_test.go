@@ -14,7 +14,7 @@ func TestTenantsCoverTheTableAndKeepToTheirKeysAndBytes(t *testing.T) {
 	simtest.Slow(t)
 	const bytes, now = 100_000, 1000
 	sent := map[string]bool{}
-	for seed := range uint64(300) {
+	for seed := range uint64(420) {
 		space := cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: Databases}).All()
 		run := func(c Command) *cache.Call {
 			call := c.Call(table(), space.Layout())

@@ -11,6 +11,7 @@ func TestIndexesCountOnBothSides(t *testing.T) {
 	address, c := startDuva(t)
 	do(t, c, "FT.CREATE docs PREFIX 1 doc: SCHEMA text TEXT v VECTOR FLAT 6 TYPE INT8 DIM 512 DISTANCE_METRIC L2")
 	repeat(t, c, 2000, "HSET doc:# text "+strings.Repeat("a#,b#,c#,d#,", 20)+" v "+strings.Repeat("v", 512))
+	do(t, c, "FT.SEARCH docs * LIMIT 0 0") // it waits until the index is built
 	indexes := fact(t, c, "search_used_memory_indexes")
 
 	text := report(t, address, patient)
