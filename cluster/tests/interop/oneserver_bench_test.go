@@ -26,7 +26,7 @@ type contender struct {
 }
 
 // BenchmarkOneServer measures this program, Redis 8.8 and Valkey 9.1 in turn, without persistence and with a million keys of 16 bytes
-// and values of 64 bytes. .docs/performance.md has its results.
+// and values of 64 bytes.
 //
 //	go test -tags interop ./cluster/tests/interop -run - -bench OneServer -benchtime 1x
 func BenchmarkOneServer(b *testing.B) {

@@ -24,7 +24,7 @@ var (
 )
 
 // BenchmarkLongestWait reports the longest wait of 2,000 requests a second, while a large full cache works in the
-// background. It needs REDIS8, and 8 GB of RAM. .docs/performance.md has the method.
+// background. It needs REDIS8, and 8 GB of RAM. .docs/dev/benchmarks.md has the method.
 func BenchmarkLongestWait(b *testing.B) {
 	for _, mode := range []string{"alone", "replicated"} {
 		b.Run(mode+"/redis", func(b *testing.B) {
