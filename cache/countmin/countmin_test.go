@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -131,4 +132,13 @@ func FuzzLoadCountMinSketch(f *testing.F) {
 		k.Do(Merge, words("k 2 k k")...)
 		require.GreaterOrEqual(t, k.Read(Query, "k", "a").List[0].Int, int64(3))
 	})
+}
+
+func TestAnEndlessCommandIsRefused(t *testing.T) {
+	k := sketchtest.New(t, Type)
+	k.Do(InitByDim, words("a 1 200000")...)
+	items := slices.Repeat([]string{"1"}, 30_000)
+	assert.Contains(t, k.Do(IncrBy, append([]string{"a"}, items...)...).Err(), "would take too long")
+	assert.Contains(t, k.Read(Query, append([]string{"a"}, items...)...).Err(), "would take too long")
+	assert.Zero(t, k.Read(Query, "a", "1").List[0].Int)
 }

@@ -104,9 +104,6 @@ func (d *digest) open(c *module.Call, key int) (ok bool) {
 	return ok
 }
 
-// takesLong is like module.Keyspace.TakesLong, for a command with the given work.
-func takesLong(c *module.Call, work int64) bool { return work > sketch.LongWork && c.TakesLong() }
-
 // builder combines lists of centroids into a digest.
 type builder struct {
 	header

@@ -29,7 +29,7 @@ const answerWork = 4
 func query(c *module.Call, parse func([]byte) (float64, sketch.Error), answer func(v curve, x float64)) {
 	var d digest
 	args := c.Args[2:]
-	if !d.open(c, 0) || takesLong(c, d.work()+answerWork*int64(len(args))) {
+	if !d.open(c, 0) || !sketch.Begin(c, d.work()+answerWork*int64(len(args))) {
 		return
 	}
 	w := workspaceOf(c)
@@ -107,7 +107,7 @@ func ByRevRank(c *module.Call) {
 // TrimmedMean runs TDIGEST.TRIMMED_MEAN.
 func TrimmedMean(c *module.Call) {
 	var d digest
-	if !d.open(c, 0) || takesLong(c, d.work()) {
+	if !d.open(c, 0) || !sketch.Begin(c, d.work()) {
 		return
 	}
 	if low, high, err := parseCuts(c.Args[2], c.Args[3]); !sketch.Failed(c, err) {

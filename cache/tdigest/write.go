@@ -82,7 +82,7 @@ func Add(c *module.Call) {
 	}
 	args := c.Args[2:]
 	merges := int(d.unmerged)+len(args) > d.maxUnmerged()
-	if merges && takesLong(c, d.work()+2*int64(len(args))) {
+	if merges && !sketch.Begin(c, d.work()+2*int64(len(args))) {
 		return
 	}
 	w := workspaceOf(c)
@@ -269,7 +269,7 @@ func Merge(c *module.Call) {
 	b := builder{header: emptyHeader(cmp.Or(o.compression, compression))}
 	most := min(count, int64(b.capacity())) // centroids in the result
 	length := headerBytes + centroidBytes*int(most)
-	if takesLong(c, (count+int64(o.sources)*(most+centroidsPerWork))/centroidsPerWork) ||
+	if !sketch.Begin(c, (count+int64(o.sources)*(most+centroidsPerWork))/centroidsPerWork) ||
 		!c.Takes(4*length+3*int(longest), max(length-oldLength, 0)) {
 		return
 	}

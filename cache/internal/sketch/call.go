@@ -17,6 +17,23 @@ func Failed(c *module.Call, err Error) bool {
 	return err != ""
 }
 
+// maxWork limits a command to between 10 seconds and a minute. A logged write or a script can't be interrupted, and
+// takes that time again on each replica and at each replay. The work grows with the product of a sketch's parameters
+// and the number of arguments, so a short command could otherwise run for hours.
+const maxWork = 2e9
+
+const errTooSlow Error = "ERR the command would take too long for a sketch with these parameters; " +
+	"pass fewer items or keys at once"
+
+// Begin is called before the given work. If it returns false, the command must return without adding to the reply. It
+// has then been refused, or will be run again in time slices.
+func Begin(c *module.Call, work int64) bool {
+	if work > maxWork {
+		return !Failed(c, errTooSlow)
+	}
+	return work <= LongWork || !c.TakesLong()
+}
+
 // Existing returns the value of a key. If the key is missing or holds another type, it replies with an error.
 func Existing(c *module.Call, key int, t *module.Type, missing Error) (v module.Value, ok bool) {
 	if v, ok = c.Open(key, t); ok && !v.Exists() {

@@ -141,16 +141,15 @@ func (w *View) Commit() {
 	}
 }
 
-// BeginRead is called before a read that takes the given work. If it returns false, the command must return without a
-// reply, and will be run again in time slices.
-func (w *View) BeginRead(work int64) bool { return work <= LongWork || !w.c.TakesLong() }
+// BeginRead is like Begin.
+func (w *View) BeginRead(work int64) bool { return Begin(w.c, work) }
 
 // BeginWrite is like BeginRead, for a command that writes and then calls Commit. It starts a draft if that is worth it.
 func (w *View) BeginWrite(work int64) bool {
 	if work <= LongWork || !WorthDraft(w.Len(), work) {
 		return true
 	}
-	if w.c.TakesLong() {
+	if !Begin(w.c, work) {
 		return false
 	}
 	w.Draft()
