@@ -120,6 +120,8 @@ func (e *collector) writeValue(key []byte, it item) {
 		e.Begin("SET", 4).Bytes(key, it.bytes(&digits)).Word("PXAT").Int(it.deadline())
 	case it.kind() == kindExpiringHash:
 		e.writeExpiringHash(key, it)
+	case it.convertsSlowly(): // a full sync converts it without blocking the shard
+		e.Sink.Resync()
 	default:
 		e.writePayload(key, it)
 	}

@@ -18,11 +18,13 @@ type testSink struct {
 	stream  []byte
 	valkey  bool
 	emptied bool
+	ended   bool
 }
 
 func (s *testSink) Append(commands []byte)   { s.stream = append(s.stream, commands...) }
 func (s *testSink) UseDatabase(int)          {}
 func (s *testSink) ForgetKeys()              { s.emptied = true }
+func (s *testSink) Resync()                  { s.ended = true }
 func (s *testSink) UseFieldTTLs() bool       { return false }
 func (s *testSink) UseModules()              {}
 func (s *testSink) UseExtendedStreams() bool { return !s.valkey }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"math"
+	"sync/atomic"
 
 	"duva/cache/module"
 	"duva/cache/types"
@@ -73,12 +74,40 @@ func (it item) mapPayload(enc *rdb.Encoder) []byte {
 	return x.encode(enc.AppendContainerPayload(nil, x.form(), 1), v.AsMap(), it.key(), false, keepAll)
 }
 
+// convertsSlowly reports whether the value would take seconds to convert to Redis's form.
+func (it item) convertsSlowly() bool {
+	t := it.mapType()
+	if t == nil || t.SlowSave == nil {
+		return false
+	}
+	v := it.container()
+	return t.SlowSave(v.AsMap())
+}
+
+const errDumpCanceled = "ERR DUMP was canceled because its connection was closed: " +
+	"keep the connection open until the reply arrives"
+
 // dumpMap implements DUMP for a value of kindMap.
 func (s *Space) dumpMap(c *Call, k *Key, it item) {
+	slow := it.convertsSlowly()
+	if slow && !c.Divisible { // the conversion would block the shard, on every replica if the call is logged
+		s.dumpSlowly(c, it, false)
+		return
+	}
+	var memory *ExportMemory // nil in a script, whose result must be the same on all replicas
+	if c.Divisible {
+		memory = it.d.st.exports
+	}
 	key := bytes.Clone(k.Bytes)
 	dump := func(scan *module.Scan) {
 		var parts [][]byte
 		x := export{t: mapTypeOf(scan.Map), enc: &rdb.Encoder{Compress: true}}
+		needed := exportBytes(x.t, scan.Map)
+		if !memory.reserve(needed) {
+			scan.Reply.Error(errExportMemory)
+			return
+		}
+		defer memory.release(needed)
 		first := x.enc.AppendContainerPayload(nil, x.form(), 1)
 		last := x.encode(first, scan.Map, key, true, func(p []byte, work int) []byte {
 			if len(p) >= partBytes {
@@ -93,10 +122,13 @@ func (s *Space) dumpMap(c *Call, k *Key, it item) {
 			scan.Reply.Owned(append(parts, last)...)
 		}
 	}
-	if it.large() {
+	if slow || it.large() {
 		s.scan(c, k, it, dump)
 	} else {
 		s.scanInCall(c, it, dump)
+	}
+	if slow {
+		c.Remainder.canceled = errDumpCanceled
 	}
 }
 
@@ -135,9 +167,11 @@ func RedisForm(m *rdb.Module) (*rdb.Module, error) {
 // ForRedis makes the cut emit every value in a form that Redis can load. By default, it uses an exact encoding for the
 // types whose Redis form loses something. The converted items are only for an rdb.Encoder, not for Space.Load. The
 // caller must still hold the shard actors with which it began the cut.
+//
+// A value keeps its exact encoding if there is not enough memory to convert it; see ExportMemory.
 func (c *Cut) ForRedis() {
 	for i := range c.parts {
-		c.parts[i].forRedis = true
+		c.parts[i].forRedis, c.parts[i].converting = true, &c.converting
 	}
 }
 
@@ -150,16 +184,10 @@ func (c *Cut) KeepSlow() {
 
 // exportedType returns the item's type if the cut must convert its value to Redis's form, and otherwise nil.
 func (p *cutPart) exportedType(it item) *module.MapType {
-	if !p.forRedis {
+	if !p.forRedis || p.keepsSlow && it.convertsSlowly() {
 		return nil
 	}
-	t := it.mapType()
-	if t != nil && t.SlowSave != nil && p.keepsSlow {
-		if v := it.container(); t.SlowSave(v.AsMap()) {
-			return nil
-		}
-	}
-	return t
+	return it.mapType()
 }
 
 // addPieces adds the bytes that x has collected, as the part of a value that starts at rank. It returns the next rank.
@@ -192,6 +220,31 @@ func (l *Items) addExported(it item, db int, t *module.MapType) {
 type viewExport struct {
 	export
 	sliced slicedRead
+
+	memory     *ExportMemory
+	converting *atomic.Int32 // see Cut.converting
+	reserved   int64
+}
+
+// admit reserves the memory for a conversion that has not begun, or else gives the conversion up. It returns false if
+// the value must wait until the cut's other parts have released their memory.
+func (v *viewed) admit() bool {
+	x := v.export
+	if x == nil || x.sliced.resume != nil {
+		return true
+	}
+	switch needed := exportBytes(x.t, v.view.AsMap()); {
+	case needed == 0:
+	case x.memory.reserve(needed):
+		x.reserved = needed
+		x.converting.Add(1)
+	case x.converting.Load() > 0:
+		return false
+	default:
+		x.memory.Skipped(v.key, needed)
+		v.export = nil
+	}
+	return true
 }
 
 // takeExported runs the next slice of the conversion, adds its output, and reports whether the value is complete.
@@ -210,6 +263,10 @@ func (v *viewed) takeExported(into *Items) (done bool) {
 func (v *viewed) release() {
 	if x := v.export; x != nil && x.sliced.stop != nil {
 		x.sliced.stop()
+		if x.reserved > 0 {
+			x.memory.release(x.reserved)
+			x.converting.Add(-1)
+		}
 	}
 	v.from.leave(&v.view)
 }

@@ -29,6 +29,7 @@ type Remainder struct {
 	step       int // -1: from the last to the first
 	abandoned  atomic.Bool
 	stop       func() // ends a read that has paused in the view; may be nil
+	canceled   string // the error that Cancel replies with; empty unless Cancelable
 }
 
 // encoder appends up to n elements of a container from a rank on, or backwards from it, until the reply has a length of
@@ -81,6 +82,17 @@ func (r *Remainder) Next() {
 	if r.left == 0 {
 		r.release()
 	}
+}
+
+// Cancelable reports whether the whole reply takes seconds to compute, and is all in the last part. Until then, no
+// failed write can reveal that the client has left.
+func (r *Remainder) Cancelable() bool { return r.canceled != "" }
+
+// Cancel ends a Cancelable remainder with an error as its last part. The caller holds the owner.
+func (r *Remainder) Cancel() {
+	r.Part.Error(r.canceled)
+	r.left = 0
+	r.release()
 }
 
 // Done reports whether Next has encoded the last part.

@@ -118,6 +118,7 @@ type store struct {
 	valkeyDumps bool // see Space.SetValkeyDumps
 
 	typeSettings *typeconfig.Settings // nil for the defaults; see store.settings
+	exports      *ExportMemory        // nil for no limit
 
 	streams streamcmd.Settings
 	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend

@@ -22,8 +22,11 @@ type MapType struct {
 	Save func(w *MapWriter, m *types.Map)
 
 	// SlowSave reports whether Save would take seconds. A save that nobody has asked for, such as the one at shutdown,
-	// then uses the exact encoding. It may be nil.
+	// then uses the exact encoding, and so does DUMP in a script. It may be nil.
 	SlowSave func(m *types.Map) bool
+
+	// SaveBytes estimates the peak working memory of Save. It may be nil if that does not grow with the value.
+	SaveBytes func(m *types.Map) int
 
 	// Load converts a value from Redis's form. It may run outside any shard. The fields come from a client or a file, so
 	// Load must validate the version and everything that the commands rely on, and must not allocate more memory than

@@ -22,6 +22,8 @@ type Sink interface {
 	UseFieldTTLs() (guarded bool)
 	// ForgetKeys records that the replicas will delete all keys, so earlier writes no longer matter.
 	ForgetKeys()
+	// Resync ends the stream, because a write is too costly to express as commands. The replicas then need a full sync.
+	Resync()
 }
 
 const (

@@ -61,6 +61,12 @@ func save(w *module.MapWriter, m *types.Map) {
 // slowSave reports whether the graph would take more than about a second.
 func slowSave(m *types.Map) bool { return open(m).count > 20_000 }
 
+// saveBytes counts the graph, and the projection's matrix before and after encoding.
+func saveBytes(m *types.Map) int {
+	s := open(m)
+	return graph.BuildBytes(s.count, s.dim) + 3*4*s.dim*s.inputDim
+}
+
 // nodeWriter writes the numbers that follow an element's components.
 type nodeWriter struct {
 	graph  *graph.Graph

@@ -10,7 +10,7 @@ import (
 // Type describes vector sets to the keyspace.
 var Type = &module.MapType{
 	Name: "vectorset", Number: module.VectorSetNumber, Layout: 1,
-	Save: save, SlowSave: slowSave, Load: load, Check: check,
+	Save: save, SlowSave: slowSave, SaveBytes: saveBytes, Load: load, Check: check,
 	NewDerived: func() module.Derived { return new(index) },
 }
 

@@ -53,7 +53,11 @@ var (
 	errFeedCutOff   = errors.New("this node knows no leader, so it may lack writes")
 	errFeedSplit    = errors.New("the cluster has become sharded, so no node has all writes: use backups instead")
 	errFeedExtended = errors.New("a stream uses XNACK or XADD IDMP, which Valkey cannot load: delete it, or use Redis")
+	errFeedResync   = errors.New("a command has created a large vector set at once, which only a full sync can send")
 )
+
+// Resync implements replicacmd.Sink.
+func (f *replicaFeed) Resync() { f.End(errFeedResync) }
 
 const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream, so Redis cannot be its replica: " +
 	"use redis-cli --cluster backup, or GET /api/backup"
@@ -138,7 +142,7 @@ func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached 
 		f.Refuse(replica, err)
 		return err
 	}
-	n.all.SendEffects(&f.Feed)
+	n.all.SendEffects(f)
 	f.active, f.unread = true, 0
 	reader, header := f.attachReplica(replica)
 	attached(reader)

@@ -44,8 +44,20 @@ type lifetimes struct {
 }
 
 // OnProbe sets the function that reports whether the client has closed its connection. The node actor calls it while
-// the driver waits for a long query. It must be set before the client's first round.
+// the driver waits for a long query, and Emit may call it too. It must be set before the client's first round.
 func (c *Client) OnProbe(hungUp func() bool) { c.hungUp = hungUp }
+
+// cancels reports whether a long reply must be given up because the client has left. It probes the connection at every
+// 256th step, which is about every 50 ms.
+func (c *Client) cancels(rest *cache.Remainder) bool {
+	if !rest.Cancelable() {
+		return false
+	}
+	c.unprobed++
+	return c.unprobed == 0 && c.isGone()
+}
+
+func (c *Client) isGone() bool { return c.DisconnectReason() != "" || c.hungUp != nil && c.hungUp() }
 
 // watchQuery starts the lifetime of the client's query, without a timeout. The caller must call end before it replies.
 func (c *Client) watchQuery() *lifetime {
@@ -90,7 +102,7 @@ func (l *lifetime) onExpiry(cancel func(reason error)) {
 func (l *lifetime) check(now time.Duration) {
 	if c := l.client; now >= l.nextProbe {
 		l.nextProbe = now + probePeriod
-		c.abandons = c.abandons || c.DisconnectReason() != "" || c.hungUp != nil && c.hungUp()
+		c.abandons = c.abandons || c.isGone()
 		l.abandoned.Store(c.abandons)
 	}
 	if err := l.err(); err != nil {

@@ -37,6 +37,10 @@ func Build(n, dim int, load func(i int, dst []float32), pause func(work int)) *G
 	}
 }
 
+// BuildBytes estimates the peak memory of Build. Each node has a sketch, its picks, two links for each pick, and a few
+// counters. The groups are smaller than the links, and are garbage by then.
+func BuildBytes(n, dim int) int { return n * (sketchWidth(dim) + picks*8 + picks*2*4 + 24) }
+
 // Level returns the highest level that a node is on.
 func (g *Graph) Level(node int) int {
 	l := 0

@@ -22,11 +22,13 @@ type sketches struct {
 
 func (s *sketches) row(i uint32) []int8 { return s.rows[int(i)*s.width:][:s.width] }
 
+func sketchWidth(dim int) int { return (min(dim, maxWidth) + blockWidth - 1) / blockWidth * blockWidth }
+
 // newSketches folds each vector into the sketch's width with random signs. A Hadamard transform then spreads it over
 // all components, so that one scale suits all vectors.
 func newSketches(n, dim int, load func(i int, dst []float32), pause func(work int)) *sketches {
-	blocks := (min(dim, maxWidth) + blockWidth - 1) / blockWidth
-	width := blocks * blockWidth
+	width := sketchWidth(dim)
+	blocks := width / blockWidth
 	s := &sketches{width, make([]int8, n*width), make([]int32, n)}
 	v, signs, folded := make([]float32, dim), make([]float32, dim), make([]float32, width)
 	random, scale := rand.NewPCG(1, 1), float32(deviation*math.Sqrt(float64(blocks)))

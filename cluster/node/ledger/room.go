@@ -60,6 +60,13 @@ func (s *Sheet) RoomForReplies() int64 {
 	return free - free/8 // leave some for garbage
 }
 
+// minExportBytes is enough to export a set of a few thousand vectors.
+const minExportBytes = 4 << 20
+
+// RoomForExports returns how much working memory all conversions to Redis's form may use together; see
+// cache.ExportMemory. They can take minutes, so they leave a quarter of the free memory to other uses.
+func (s *Sheet) RoomForExports() int64 { return max(minExportBytes, s.headroom(ScriptSources)/4*3) }
+
 // minSheddableBacklog is the total backlog up to which MustShedSubscribers is always false. It equals the default soft
 // limit of a single subscriber.
 const minSheddableBacklog = 8 << 20
