@@ -102,17 +102,22 @@ func (l *replicaLink) serve(ask node.Sync) error {
 
 // writeDump starts a full sync and writes its dump.
 func (l *replicaLink) writeDump(to io.Writer) error {
-	dump := &announcedDump{link: l, to: to, attached: make(chan *feed.Reader, 1)}
-	return l.srv.copyParts(func(part func(node.CutPart, func())) bool {
+	dump := &announcedDump{link: l, to: trickleWriter{to: to}, attached: make(chan *feed.Reader, 1)}
+	err := l.srv.copyParts(func(part func(node.CutPart, func())) bool {
 		return l.client.BeginFeed(func(r *feed.Reader) { dump.attached <- r }, part)
 	}, dump)
+	if err == nil {
+		err = dump.to.flush()
+	}
+	return err
 }
 
-// announcedDump is a writer that sends FULLRESYNC before the first part of a dump. If the dump is staged in a file, it
-// also sends an empty line for each later part, so that the replica does not time out.
+// announcedDump is a writer that sends FULLRESYNC before the first part of a dump. It sends something for every later
+// part, even an empty one, so that the replica does not time out while the graph of a vector set is computed. That is
+// an empty line until the file begins to be sent, and then at least one of its bytes.
 type announcedDump struct {
 	link     *replicaLink
-	to       io.Writer
+	to       trickleWriter
 	attached chan *feed.Reader
 }
 
@@ -123,7 +128,7 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 		l.reader = <-d.attached
 		l.spool = l.startSpool()
 		l.out.write(fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", l.reader.History, l.reader.From))
-	} else if !l.client.Sync().Marked {
+	} else if !d.to.begun || !l.client.Sync().Marked {
 		l.out.write([]byte("\n"))
 	}
 	if l.out.err != nil {
