@@ -238,6 +238,9 @@ func infoSearch(a *nodeActor, w *facts) {
 	w.add("search_used_memory_indexes", w.stats.IndexBytes)
 }
 
+// dangerousSearch has the categories of the commands that drop an index. A row's own categories replace its group's.
+var dangerousSearch = cache.CategoryNamed([]byte("search")) | cache.CategoryDangerous
+
 // searchRow completes the definition of a search command. These commands are not allowed in scripts, because replicas
 // would not agree on the index definitions.
 func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
@@ -305,11 +308,11 @@ var searchCommands = []command{
 		Traits:     trait.AllNodes | trait.Audited,
 		Syntax:     "index:string [ON <HASH|JSON>] [PREFIX count prefix:string [prefix:string ...]] SCHEMA definition:string [definition:string ...]"}),
 	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.drop", Flags: cache.Write,
-		Level: level.Explain, Categories: cache.CategoryDangerous, Traits: trait.AllShards | trait.Audited,
+		Level: level.Explain, Categories: dangerousSearch, Traits: trait.AllShards | trait.Audited,
 		Complexity: "O(N) where N is the number of keys in the index, or O(1) with KEEPDOCS",
 		Summary:    "Deletes an index, and without KEEPDOCS also its keys.", Syntax: "index:string [KEEPDOCS]"}),
 	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.dropindex", Flags: cache.Write,
-		Categories: cache.CategoryDangerous,
+		Categories: dangerousSearch,
 		Complexity: "O(1), or with DD O(N) where N is the number of keys in the index",
 		Traits:     trait.AllShards | trait.Audited,
 		Summary:    "Deletes an index, and with DD also its keys.", Syntax: "index:string [DD]"}),
