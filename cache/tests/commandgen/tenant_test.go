@@ -14,7 +14,9 @@ func TestTenantsCoverTheTableAndKeepToTheirKeysAndBytes(t *testing.T) {
 	simtest.Slow(t)
 	const bytes, now = 100_000, 1000
 	sent := map[string]bool{}
-	for seed := range uint64(420) {
+	skipped := []string{"flushall", "flushdb", "swapdb", "pfselftest"}
+	covered := func() bool { return len(sent)+len(skipped) >= len(rows()) }
+	for seed := uint64(0); seed < 300 || seed < 3000 && !covered(); seed++ { // commands without keys are rare
 		space := cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: Databases}).All()
 		run := func(c Command) *cache.Call {
 			call := c.Call(table(), space.Layout())
@@ -43,5 +45,5 @@ func TestTenantsCoverTheTableAndKeepToTheirKeysAndBytes(t *testing.T) {
 			missing = append(missing, r.Name)
 		}
 	}
-	assert.ElementsMatch(t, []string{"flushall", "flushdb", "swapdb", "pfselftest"}, missing)
+	assert.ElementsMatch(t, skipped, missing)
 }
