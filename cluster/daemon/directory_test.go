@@ -84,10 +84,11 @@ func TestDumpsOfRedisAreLoadedOrRefused(t *testing.T) { // seed:D3, seed:D4
 	}
 }
 
-func TestAStartSkipsAnArrayOnlyOnRequest(t *testing.T) {
+func TestAStartSkipsAnUnknownTypeOnlyOnRequest(t *testing.T) {
 	t.Chdir(".")
 	dir := t.TempDir()
-	dump := "REDIS0014\x1c\x07odd-one\x01\x00\x00\x03\x01x\x00\x01k\x01v\xff" + strings.Repeat("\x00", 8)
+	const unknownModule = "\x81\x01\x02\x03\x04\x05\x06\x07\x00\x00" // its ID, and no fields
+	dump := "REDIS0014\x07\x07odd-one" + unknownModule + "\x00\x01k\x01v\xff" + strings.Repeat("\x00", 8)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte(dump), 0o644))
 	var out bytes.Buffer
 	assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", dir}, nil, &out, &out))

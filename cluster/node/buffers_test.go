@@ -22,6 +22,7 @@ import (
 type silentCluster struct{ node.Cluster }
 
 func (silentCluster) Propose(int, uint64, []byte) bool { return true }
+func (silentCluster) Obstacle() string                 { return "" }
 func (silentCluster) Memory() int64                    { return 0 }
 func (silentCluster) SyncTime() time.Duration          { return 0 }
 func (silentCluster) Facts() *findings.Cluster         { return new(findings.Cluster) }
