@@ -73,6 +73,11 @@ func runLabelQuery(s *Space, c *Call, readable func(key []byte) bool) {
 		c.Reply.Error(err.Error())
 		return
 	}
+	if exports := s.stores[0].exports; c.Marks&Scripted == 0 && exports != nil {
+		q.FitInto(exports.Room())
+	} else if bound, spare := c.budget(); bound != 0 { // unlike the free memory, this is the same on all replicas
+		q.FitInto(bound.Bytes() + spareOf(spare))
+	}
 	candidates := q.query.Candidates(labelIndexes(s.eachHome, c.DB), s.layout.hashLabel)
 	if len(candidates) > briefCandidates && s.takesLong(c, jobFrom) {
 		return

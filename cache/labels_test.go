@@ -194,3 +194,11 @@ func TestALabelQueryShowsOnlyReadableKeys(t *testing.T) {
 		assert.Equal(t, want, got.String(), query)
 	}
 }
+
+func TestALabelQueryFitsIntoTheFreeMemory(t *testing.T) {
+	tc := newTestClient(t)
+	tc.mustDo("TS.ADD a 0 1 LABELS kind load;TS.ADD a 50000 1")
+	tc.limitExports(1 << 20)
+	assert.Empty(t, tc.decoded("TS.MRANGE - + AGGREGATION sum 100 EMPTY FILTER kind=load").Err())
+	assert.Contains(t, tc.decoded("TS.MRANGE - + AGGREGATION sum 1 EMPTY FILTER kind=load").Err(), "OOM")
+}

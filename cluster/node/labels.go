@@ -94,6 +94,7 @@ func (r *labelRequest) gather(c *Client, shards []int, forPeer bool, write func(
 		reply(indexset.Refusal(err.Error()), nil)
 		return
 	}
+	merged.FitInto(n.memory.sheet().RoomForExports())
 	round, began := c.work.round, n.sys.Elapsed()
 	r.life = c.watchQuery()
 	s := &scatterGather{node: n, part: r.part, scan: r.scan, merge: merged.Merge, life: r.life, forPeer: forPeer}
@@ -148,6 +149,7 @@ func (r *labelRequest) scanConfirmed(a *shardActor, numbers []int, shards []read
 		done(nil, stopped)
 		return
 	}
+	q.FitInto(n.memory.sheet().RoomForExports())
 	resume := func(next func()) {
 		a.scheduleAfterInput(func() {
 			if !mayContinue() {

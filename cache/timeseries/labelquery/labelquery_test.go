@@ -171,10 +171,10 @@ func TestAResultBeyondTheLimitIsAnError(t *testing.T) {
 		"TS.MRANGE - + FILTER a=b", "TS.MREVRANGE - + COUNT 19000 FILTER a=b", "TS.MRANGE - + FILTER a=b GROUPBY a REDUCE sum",
 	} {
 		r := newResult(t, command, 2)
-		r.limit = 1000
+		r.FitInto(4000)
 		r.Add(series)
 		assert.Less(t, r.rows.Len(), 19_000, "the scan stops early")
-		assert.Equal(t, errTooLarge, replyOf(t, r).Err(), command)
+		assert.Equal(t, errNoMemory, replyOf(t, r).Err(), command)
 	}
 }
 

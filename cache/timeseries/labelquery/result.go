@@ -17,7 +17,9 @@ const MaxBytes = 256 << 20
 
 const (
 	errTooLarge = "ERR TSDB: the result exceeds 256 MiB; use a narrower filter, a shorter range, AGGREGATION or COUNT"
-	errPartial  = "ERR TSDB: the result from another node cannot be read: the nodes run different versions"
+	errNoMemory = "OOM command not allowed: the result needs more memory than the machine has left; " +
+		"use a narrower filter, a shorter range, AGGREGATION or COUNT"
+	errPartial = "ERR TSDB: the result from another node cannot be read: the nodes run different versions"
 )
 
 // Work, in the units of module.Pause.
@@ -53,7 +55,7 @@ type Result struct {
 	chunks [][]byte // encoded records
 	stored int      // records from Add
 	bytes  int
-	limit  int // MaxBytes, except in tests
+	limit  int // at most MaxBytes; see FitInto
 	fault  string
 
 	body resp.Reply // of the record that is being added
@@ -65,6 +67,9 @@ func NewResult(q *Query, proto int8, pause module.Pause) *Result {
 	return &Result{Pause: pause, q: q, limit: MaxBytes, body: resp.Reply{Proto: proto}}
 }
 
+// FitInto lowers the limit to suit the free memory. Besides the records, a query needs its rows, the reply and garbage.
+func (r *Result) FitInto(free int64) { r.limit = int(min(free/4, MaxBytes)) }
+
 // Fail makes the result an error, unless it is one already.
 func (r *Result) Fail(text string) { r.fault, r.chunks = cmp.Or(r.fault, text), nil }
 
@@ -73,8 +78,10 @@ func (r *Result) Fault() string { return r.fault }
 
 // fits reports whether the result has room for more bytes, and otherwise makes it fail.
 func (r *Result) fits(bytes int) bool {
-	if r.bytes+bytes > r.limit {
+	if r.bytes+bytes > MaxBytes {
 		r.Fail(errTooLarge)
+	} else if r.bytes+bytes > r.limit {
+		r.Fail(errNoMemory)
 	}
 	return r.fault == ""
 }
