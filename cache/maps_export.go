@@ -89,6 +89,10 @@ const errDumpCanceled = "ERR DUMP was canceled because its connection was closed
 
 // dumpMap implements DUMP for a value of kindMap.
 func (s *Space) dumpMap(c *Call, k *Key, it item) {
+	if c.Divisible && c.Job != nil { // a transaction drops any remainder from before it began
+		s.ready(c)
+		it, _ = s.find(c, k)
+	}
 	slow := it.convertsSlowly()
 	if slow && !c.Divisible { // the conversion would block the shard, on every replica if the call is logged
 		s.dumpSlowly(c, it, false)

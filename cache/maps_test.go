@@ -238,3 +238,19 @@ func TestRestoreValidatesTheExactEncoding(t *testing.T) {
 	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "k", "0", valid))
 	assert.Equal(t, "$1\r\n7\r\n", tc.do("ARGET", "k", "33"))
 }
+
+func TestATransactionKeepsTheReplyToALongDump(t *testing.T) {
+	tc := newArrayClient(t)
+	want := tc.do("DUMP", "large")
+	b := tc.batchOf("DUMP large;ARSET large 0 changed")
+	dump := b.First
+	b.Whole, dump.Divisible = true, true
+	for b.First != nil {
+		tc.all.Run(b)
+	}
+	require.NotNil(t, dump.Remainder)
+	for !dump.Remainder.Done() {
+		dump.Remainder.Next()
+	}
+	assert.True(t, want == string(dump.Remainder.Part.AppendTo(nil)))
+}
