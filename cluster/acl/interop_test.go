@@ -22,7 +22,8 @@ var rounds = flag.Int("acl.users", 1000, "random users to compare")
 // commands that Redis has put into further categories, which would change the rights of existing users here.
 func shared(r *redistest.Server) (list []*cache.Command) {
 	for _, cmd := range table.All() {
-		if cmd.Name == "hotkeys|get" || cmd.Name == "hotkeys|reset" || cmd.Name == "wait" {
+		if cmd.Name == "hotkeys|get" || cmd.Name == "hotkeys|reset" || cmd.Name == "wait" ||
+			cmd.Group == "vectorset" { // Redis has these in no category
 			continue
 		}
 		if info := r.Value("COMMAND", "INFO", cmd.Name); cmd.Sub == nil && len(info.List) == 1 && len(info.List[0].List) > 0 {

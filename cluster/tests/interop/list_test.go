@@ -3,10 +3,9 @@
 package interop
 
 import (
+	"bytes"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -15,9 +14,9 @@ import (
 	"duva/resp"
 )
 
-// missingCommands are the commands and subcommands of Redis that the server lacks. A star stands for the rest of a name.
+// missingCommands are the commands and subcommands of Redis that the server lacks.
 // .docs/compatibility.md gives the reasons.
-var missingCommands = []string{"ar*", "v*", "migrate", "restore-asking", "trimslots", "cluster|migration", "cluster|syncslots",
+var missingCommands = []string{"migrate", "restore-asking", "trimslots", "cluster|migration", "cluster|syncslots",
 	"module|load", "module|loadex", "module|unload", "script|debug"}
 
 // TestCommandsAreThoseOfRedis compares COMMAND INFO of all commands and subcommands with that of redis-server.
@@ -28,6 +27,7 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 		all = map[string]string{}
 		for _, row := range v.List {
 			for _, row := range append(row.List[9].List, row) {
+				row.List[0].Text = bytes.ToLower(row.List[0].Text) // Redis names the commands of vector sets in uppercase
 				name := string(row.List[0].Text)
 				for _, column := range ownColumns(name) {
 					row.List[column] = resp.Value{}
@@ -40,7 +40,7 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 	redis := rows(dial(t, "unix", startRedis(t)))
 	ours := rows(startNode(t, "unix").dial())
 	for name, row := range redis {
-		missing := slices.ContainsFunc(missingCommands, func(pattern string) bool { return must(path.Match(pattern, strings.ToLower(name))) })
+		missing := slices.Contains(missingCommands, name)
 		if got, ok := ours[name]; assert.Equal(t, !missing, ok, "whether the server has %s", name) && ok {
 			assert.Equal(t, row, got, name)
 		}
@@ -49,7 +49,10 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 
 // ownColumns returns the columns of COMMAND INFO in which a command differs from Redis, because it behaves differently.
 func ownColumns(name string) []int {
-	const arity, flags, categories, tips = 1, 2, 6, 7
+	const arity, flags, categories, tips, keySpecs = 1, 2, 6, 7, 8
+	if name[0] == 'v' { // Redis gives the commands of vector sets no category, and says that even the reads write
+		return []int{flags, categories, tips, keySpecs}
+	}
 	switch name {
 	case "subscribe", "psubscribe", "ssubscribe": // a full server accepts them
 		return []int{flags}
