@@ -23,8 +23,8 @@ type ruleSources struct {
 }
 
 const (
-	ruleCheckPeriod Millis = 60_000
-	ruleCheckKeys          = 1000 // looked up in one step, which then takes about 0.2 ms
+	ruleCheckPeriod = 60_000 // milliseconds
+	ruleCheckKeys   = 1000   // looked up in one step, which then takes about 0.2 ms
 )
 
 // Step continues the check. If it finds such a rule, it returns copies of its keys and ends the pass. The Space must

@@ -50,8 +50,8 @@ func TestListsAgreeWithAModel(t *testing.T) {
 			listed := k.Read(List, "k", "WITHCOUNT").List
 			require.Len(t, listed, 2*min(size, len(counts)))
 			for i := 0; i < len(listed); i += 2 {
-				name := string(listed[i].Text)
-				require.True(t, members[name] && counts[name] == listed[i+1].Int && highest[i/2] == counts[name])
+				name, count := listed[i].Text, listed[i+1].Int
+				require.True(t, members[string(name)] && counts[string(name)] == count && highest[i/2] == count)
 			}
 		}
 	}
