@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -34,7 +35,7 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 	for _, r := range releases {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()
-			r.inModes(t, storedModes, func(t *testing.T, m mode) {
+			r.inModes(t, r.modesToOpen(), func(t *testing.T, m mode) {
 				files := stored{r, m}
 				if *filesProgram != "" && r.is(t, *filesProgram) {
 					files.write(t, *filesProgram)
@@ -43,6 +44,18 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 			})
 		})
 	}
+}
+
+// modesToOpen returns all stored modes. But a cluster takes seconds of CPU time, so in a short run, each release before
+// the last opens only one kind of cluster. The releases take turns.
+func (r release) modesToOpen() []mode {
+	turn := slices.Index(releases, r)
+	if !simtest.Short() || *filesProgram != "" || turn == len(releases)-1 {
+		return storedModes
+	}
+	clusters := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers == 1 || !r.has(m) })
+	alone := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers > 1 })
+	return append(alone, clusters[turn%len(clusters)])
 }
 
 // is reports whether a program has the version of the release.
