@@ -12,12 +12,19 @@ func Sum64(b []byte, seed uint64) uint64 {
 		h = (h ^ k*m) * m
 	}
 	if len(b) > 0 {
-		var tail [8]byte
-		copy(tail[:], b)
-		h = (h ^ binary.LittleEndian.Uint64(tail[:])) * m
+		h = (h ^ tail(b)) * m
 	}
 	h = (h ^ h>>47) * m
 	return h ^ h>>47
+}
+
+// tail returns 1 to 7 bytes as a little-endian number. Its loads may overlap.
+func tail(b []byte) uint64 {
+	n := len(b)
+	if n >= 4 {
+		return uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint32(b[n-4:]))<<(8*(n-4))
+	}
+	return uint64(b[0]) | uint64(b[n/2])<<(8*(n/2)) | uint64(b[n-1])<<(8*(n-1))
 }
 
 // Sum32 returns the 32-bit MurmurHash2 of b.
