@@ -169,7 +169,9 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 		}
 		o.it.disown() // if the record is replaced, the old one has no elements to free
 		o.it.d.setValue(o.it.pn, o.it.i, k.Bytes, changed)
-		o.it.adopt()
+		if o.kind != kindMap { // see mapValue.Close
+			o.it.adopt()
+		}
 		if edits {
 			o.it.endFieldEdit(v)
 		} else if st.compression != nil && o.kind == KindList {

@@ -93,7 +93,10 @@ func (s *Space) trackWrites(c *Call) {
 // already models them.
 func (s *Space) trackWrite(c *Call, k *Key) {
 	st := s.store(k)
-	if it := s.locate(c.DB, k); it.ok() {
+	if k.edit == editedInPlace { // measuring a map would read blocks that the command has not needed
+		st.curve.Touched(curveKey(c.DB, k))
+		st.foldCurveIfDue(c.Now)
+	} else if it := s.locate(c.DB, k); it.ok() {
 		st.curve.Stored(curveKey(c.DB, k), it.tracked())
 		st.foldCurveIfDue(c.Now)
 	} else if c.Cmd != nil && !c.Cmd.hasPrivate(upkeep) {

@@ -72,7 +72,7 @@ func (l *Layout) Key(b []byte) (k Key) {
 
 // SetKey is Key with the result in place. The copy of a Key that has just been written stalls the processor.
 func (l *Layout) SetKey(k *Key, b []byte) {
-	k.Bytes, k.awaited = b, false
+	k.Bytes, k.awaited, k.edit = b, false, notEdited
 	k.Hash = hash(b, l.HashKey)
 	slot := l.Slot(k.Bytes)
 	k.Shard, k.endSlot = int32(l.Shard(slot)), int16(slot+1)
@@ -86,6 +86,7 @@ type Key struct {
 
 	endSlot int16 // the slot + 1; 0 if the key is not from Layout.Key, and then Shard must be a first one
 	awaited bool  // the call has had to wait for its origin: see Space.Awaits
+	edit    mapEdit
 }
 
 func (k *Key) slot(l *Layout) int {

@@ -139,19 +139,28 @@ func (m *mapCall) findAgain() {
 	m.found.stale, m.linked.stale = true, true
 }
 
+// mapEdit is the greatest change that a call has made to the map of one of its keys.
+type mapEdit uint8
+
+const (
+	notEdited     mapEdit = iota
+	editedInPlace         // the map takes as much memory as before
+	resized
+)
+
 // mapValue implements module.MapValue.
 type mapValue struct {
 	m *mapCall
 	k *Key
 	t *module.MapType
 
-	it     item            // zero if the key does not exist; use it through mapValue.item
-	stored types.Container // aliases the stored value
-	head   []byte          // the head in stored, or nil if it has to be looked up
-	stale  bool            // it and stored must be found again
-	edited bool            // beginEdit has notified the watcher
+	it     item      // zero if the key does not exist; use it through mapValue.item
+	stored types.Map // aliases the stored value
+	head   []byte    // the head in stored, or nil if it has to be looked up
+	stale  bool      // it and stored must be found again
+	edited bool      // beginEdit has notified the watcher
 
-	detached types.Container // from Map, in a job
+	detached types.Map // from Map, in a job
 }
 
 // init points v to a key, and reports whether the key is missing or holds the type t.
@@ -165,7 +174,7 @@ func (v *mapValue) init(k *Key, it item, t *module.MapType) bool {
 		return true
 	}
 	var tag []byte
-	tag, v.head = v.stored.AsMap().Last()
+	tag, v.head = v.stored.Last()
 	return len(tag) > 0 && module.MapNumber(tag[0]) == t.Number
 }
 
@@ -202,18 +211,18 @@ func (v *mapValue) Key() []byte  { return v.k.Bytes }
 
 func (v *mapValue) Head() []byte {
 	if v.Exists() && v.head == nil {
-		v.head = module.Head(v.stored.AsMap())
+		v.head = module.Head(&v.stored)
 	}
 	return v.head
 }
 
 func (v *mapValue) Map() *types.Map {
 	if v.item(); v.m.c.Job == nil {
-		return v.stored.AsMap()
+		return &v.stored
 	}
 	v.detached = v.stored
 	v.detached.Detach()
-	return v.detached.AsMap()
+	return &v.detached
 }
 
 // beginEdit prepares stored for a change in place.
@@ -225,10 +234,10 @@ func (v *mapValue) beginEdit() *types.Map {
 			v.load() // a cut may have noted a view in the value
 		}
 		v.m.s.changed(v.m.c, v.k)
-		v.edited = true
+		v.edited, v.k.edit = true, max(v.k.edit, editedInPlace)
 	}
 	v.item()
-	return v.stored.AsMap()
+	return &v.stored
 }
 
 func (v *mapValue) EditHead() []byte {
@@ -238,9 +247,18 @@ func (v *mapValue) EditHead() []byte {
 	return v.head
 }
 
+func (v *mapValue) EditInPlace() bool {
+	if it := v.item(); v.m.c.Job != nil || len(it.d.st.cuts) > 0 || v.stored.Shared() {
+		return false
+	}
+	v.beginEdit()
+	v.head = nil // it may move within its leaf
+	return true
+}
+
 func (v *mapValue) Edit(k uint64, name []byte) []byte {
 	if v.item(); !v.edited {
-		if _, ok := v.stored.AsMap().Get(k, name); !ok {
+		if _, ok := v.stored.Get(k, name); !ok {
 			return nil
 		}
 	}
@@ -277,16 +295,19 @@ func (v *mapValue) Close() {
 			o.Merge(&old)
 		}
 	}
-	m.open, m.writing, v.edited = nil, true, false
+	m.open, m.writing, v.edited, v.k.edit = nil, true, false, resized
 	m.s.closeWrite(m.c, v.k, o, 1)
-	m.findAgain()
+	if m.findAgain(); v.t.NewDerived != nil && v.Exists() {
+		v.it.derive()
+		v.load()
+	}
 }
 
 func (v *mapValue) Delete() {
 	v.m.write()
 	v.m.s.remove(v.m.c, v.k)
 	v.m.findAgain()
-	v.edited = false
+	v.edited, v.k.edit = false, resized
 }
 
 var eventClasses = [...]EventClass{
@@ -304,7 +325,7 @@ func (v *mapValue) Scan(read func(*module.Scan)) {
 
 func (v *mapValue) Derived() module.Derived {
 	v.item()
-	return v.stored.AsMap().Derived()
+	return v.stored.Derived()
 }
 
 func (v *mapValue) Derive() module.Derived {

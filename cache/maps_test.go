@@ -94,13 +94,15 @@ func (tc *testClient) loadFile(file []byte) (converted int) {
 }
 
 func TestCutsHaveMapsAsTheyWereInEitherForm(t *testing.T) {
-	for _, forRedis := range []bool{false, true} {
+	// The first write after the cut is the one that finds the array's blocks unshared.
+	for forRedis, first := range map[bool]string{false: "ARSEEK large 2", true: "ARSET large 2 7"} {
 		tc := newArrayClient(t)
 		tc.keys.restless()
 		want, cut := tc.state(), tc.all.Cut()
 		if forRedis {
 			cut.ForRedis()
 		}
+		tc.mustDo(first)
 		changes := 0
 		file, steps := encodeCut(t, cut, func() {
 			changes++

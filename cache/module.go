@@ -191,8 +191,9 @@ func (s *Space) moduleCall(c *Call) *moduleCall {
 	if c.Job != nil {
 		m = new(moduleCall)
 	}
-	request := module.Request{Args: c.Args, Reply: c.Reply, Now: c.Now, Seed: c.chance(), Settings: st.settings()}
-	m.call = module.Call{Request: request, Keyspace: m}
+	r := &m.call.Request // a literal would be built on the stack, and copying it stalls the CPU
+	r.Args, r.Reply, r.Now, r.Seed, r.Settings = c.Args, c.Reply, c.Now, c.chance(), st.settings()
+	m.call.Keyspace = m
 	m.s, m.c, m.peeks, m.writing = s, c, false, false
 	return m
 }

@@ -56,6 +56,11 @@ type MapValue interface {
 	// Edit is like EditHead for any entry. It returns nil, and changes nothing, if the entry does not exist.
 	Edit(k uint64, name []byte) []byte
 
+	// EditInPlace lets the command change an existing value through the slices and spots that it has got from Map. If
+	// that is not possible now, it changes nothing and returns false. This differs between replicas, so the command must
+	// then make the same change in another way, and report the same work.
+	EditInPlace() bool
+
 	// Write opens the value for changes of any kind. A new key starts with an empty head. The command must call Close
 	// before it uses any other method of the value. In a call that runs in time slices, the map is a draft that other
 	// calls don't see until then.

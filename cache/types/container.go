@@ -15,12 +15,12 @@ func (s *Store) Open(value []byte) (t Container) {
 }
 
 // OpenIn is Open without a copy of the result.
-func (s *Store) OpenIn(t *Container, value []byte) { t.open(s, value, form{}) }
+func (s *Store) OpenIn(t *Container, value []byte) { t.read(s, value) }
 
 // OpenMap is OpenIn followed by AsMap.
-func (s *Store) OpenMap(t *Container, value []byte) {
-	t.open(s, value, form{})
-	t.form, t.width = mapForm, int(mapForm.large)
+func (s *Store) OpenMap(m *Map, value []byte) {
+	m.read(s, value)
+	m.form, m.width = mapForm, mapWidth
 }
 
 // Large reports whether elements are in blocks of the store, not in the value.

@@ -158,7 +158,7 @@ func (l *Lookup) Find() {
 	}
 	b, width, n := l.b, l.width(), count(l.b)
 	i := firstFrom(b, width, n, l.key)
-	*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, uint32(i), l.key}
+	l.store.remember(l.annex, l.root, l.block, i, l.key)
 	if i < n {
 		from := min(offset(b, width, i), len(b))
 		// The length byte suffices, because the processor prefetches the rest of a long entry by itself.
@@ -210,10 +210,20 @@ type knownLeaf struct {
 	key     uint64
 }
 
-const knownLeaves = 1 << 6 // twice as many as lookups run together
+// With 32 lookups running together, about 6% of them displace another one.
+const (
+	knownBits   = 8
+	knownLeaves = 1 << knownBits
+)
 
 // knownAt returns where the store remembers the leaf of a key. Many keys of maps differ in their upper bits only.
-func (s *Store) knownAt(k uint64) *knownLeaf { return &s.known[k*0x9e3779b97f4a7c15>>58] }
+func (s *Store) knownAt(k uint64) *knownLeaf { return &s.known[k*0x9e3779b97f4a7c15>>(64-knownBits)] }
+
+// remember notes the leaf of a key, and its place there.
+func (s *Store) remember(annex, root, leaf uint32, place int, k uint64) {
+	known := s.knownAt(k)
+	known.version, known.annex, known.root, known.leaf, known.place, known.key = s.version, annex, root, leaf, uint32(place), k
+}
 
 // leafOf returns the leaf in which a lookup has ended for this key, or 0.
 func (t *Container) leafOf(k uint64) uint32 {

@@ -7,7 +7,9 @@ import "encoding/binary"
 // numbers, which are found faster, and have no name.
 type Map struct{ Container }
 
-var mapForm = form{small: 8, large: 8, pairs: true, runs: true}
+const mapWidth = 8 // bytes of a key
+
+var mapForm = form{small: mapWidth, large: mapWidth, pairs: true, runs: true}
 
 // Rank returns the number of keys before a key, and reports whether the key is there.
 func (m *Map) Rank(k uint64, name []byte) (rank int, ok bool) {
@@ -21,32 +23,24 @@ func (m *Map) get(p *path, k uint64, name []byte) bool {
 	if !m.peek(p, k, name) {
 		return false
 	}
-	if leaf := p[0].block; leaf != 0 && m.view == nil {
-		*m.s.knownAt(k) = knownLeaf{m.s.version, m.annex, m.root, leaf, uint32(p[0].i), k}
+	if p[0].block != 0 && m.view == nil {
+		m.s.remember(m.annex, m.root, p[0].block, p[0].i, k)
 	}
 	return true
 }
 
 // Get returns the value of a key. It is valid until the next change of any container.
 func (m *Map) Get(k uint64, name []byte) (value []byte, ok bool) {
-	if leaf := m.leafOf(k); leaf != 0 {
-		if b, i := m.at(leaf), int(m.s.knownAt(k).place); i < count(b) && key(b, m.width, i) == k {
-			if found, value := pair(entry(b, m.width, i)); string(found) == string(name) {
-				return value, true
-			}
-		}
-	}
-	var p path
-	if !m.get(&p, k, name) {
+	var s Spot
+	if !m.Locate(&s, k, name) {
 		return nil, false
 	}
-	_, value = pair(entry(m.at(p[0].block), m.width, p[0].i))
-	return value, true
+	return s.Value(), true
 }
 
 // Edit is Get for a caller that changes the bytes of the value.
 func (m *Map) Edit(k uint64, name []byte) (value []byte, ok bool) {
-	if m.history == 0 && m.view == nil { // no view shares a leaf
+	if !m.Shared() {
 		return m.Get(k, name)
 	}
 	var p path
@@ -106,7 +100,7 @@ func (m *Map) replaceKnown(k uint64, e []byte) bool {
 	cut(b, m.width, i, i+1)
 	put(b, m.width, i, k, e)
 	if growth > 0 {
-		m.gain(growth)
+		m.gain(len(b) - before) // a Spot may use the rest of the block
 	} else {
 		m.fit(leaf)
 	}

@@ -25,7 +25,7 @@ func (m *Map) lastLeaf() uint32 {
 }
 
 func lastPair(leaf []byte) (name, value []byte) {
-	return pair(entry(leaf, int(mapForm.large), count(leaf)-1))
+	return pair(entry(leaf, mapWidth, count(leaf)-1))
 }
 
 // Last returns the name and value of the last entry.

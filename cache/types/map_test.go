@@ -45,7 +45,7 @@ func TestMapAgreesWithASlice(t *testing.T) { // types:T3
 			rank, ok := m.Rank(k, []byte(name))
 			require.Equal(t, i, rank)
 			require.Equal(t, there, ok)
-			switch r.IntN(9) {
+			switch r.IntN(12) {
 			case 0, 1, 2:
 				v := text([]int{20, 20, 400}[r.IntN(3)])
 				require.Equal(t, !there, m.Set(k, []byte(name), []byte(v)))
@@ -115,6 +115,18 @@ func TestMapAgreesWithASlice(t *testing.T) { // types:T3
 						return len(got) < n
 					})
 					require.Equal(t, part, got)
+				}
+			case 9, 10, 11:
+				var spot Spot
+				require.Equal(t, there, m.Locate(&spot, k, []byte(name)))
+				if there {
+					old, with := want[i].value, text(12)
+					at := r.IntN(len(old) + 1)
+					if end := min(at+r.IntN(12), len(old)); spot.Allows(len(with) - (end - at)) {
+						spot.Replace(at, end, []byte(with))
+						want[i].value = old[:at] + with + old[end:]
+					}
+					require.Equal(t, want[i].value, string(spot.Value()))
 				}
 			case 6:
 				view, old := Map{m.Pin()}, slices.Clone(want)

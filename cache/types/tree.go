@@ -69,6 +69,12 @@ const (
 
 // open reads a value. An empty value is an empty container.
 func (t *Container) open(s *Store, value []byte, f form) {
+	t.read(s, value)
+	t.as(&f)
+}
+
+// read is like open, but leaves the container without a form.
+func (t *Container) read(s *Store, value []byte) {
 	*t = Container{} // a literal with all fields would be made elsewhere and copied
 	t.s, t.run = s, value
 	switch {
@@ -86,7 +92,6 @@ func (t *Container) open(s *Store, value []byte, f form) {
 	default:
 		t.size = count(value)
 	}
-	t.as(&f)
 }
 
 // Value returns the bytes to store for the container, in the memory that was given to Open, or longer memory if it

@@ -162,6 +162,7 @@ func (v *Value) Exists() bool            { return v.m.Len() > 0 }
 func (v *Value) Key() []byte             { return []byte(v.key) }
 func (v *Value) Map() *types.Map         { return v.m.AsMap() }
 func (v *Value) EditHead() []byte        { return v.Map().EditLast() }
+func (v *Value) EditInPlace() bool       { return !v.Map().Shared() }
 func (v *Value) Derived() module.Derived { return v.derived }
 
 func (v *Value) Head() []byte {
