@@ -2,6 +2,7 @@ package cache
 
 import (
 	"duva/cache/array"
+	"duva/cache/module"
 	"duva/cache/types"
 )
 
@@ -79,9 +80,14 @@ var arrayCommands = []Command{
 // lookupIndexes begins a lookup for each index that a batch's commands use in an array, and returns their number. It
 // does no harm if the value is another map.
 func lookupIndexes(ways []types.Lookup, e *staged, indexes [][]byte) (n int) {
-	st := e.d.st
+	in, value := e.d.st.containers, e.d.st.value(e.place)
+	var m types.Map
+	if in.OpenMap(&m, value); len(indexes) == 0 || !m.Large() {
+		return 0
+	}
+	isLong := array.MostlyLong(module.Head(&m)) // then the chunks are few and small, and probably cached
 	for _, index := range indexes {
-		if k, ok := array.EntryKey(index); ok && st.containers.LookupInMap(&ways[n], st.value(e.place), k) {
+		if k, ok := array.EntryKey(index, isLong); ok && in.LookupInMap(&ways[n], value, k) {
 			n++
 		}
 	}

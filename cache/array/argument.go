@@ -25,11 +25,20 @@ func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	return n, err == nil && (n == 0 || !negative)
 }
 
-// EntryKey returns the key of the entry that a command will read for an index, so that it can be prefetched. It returns
-// false if arg is not a number.
-func EntryKey(arg []byte) (k uint64, ok bool) {
+// MostlyLong reports whether the elements of an array are long on average. It accepts the head of any other map, too.
+func MostlyLong(stored []byte) bool {
+	h := parseHead(stored)
+	return h.longBytes/maxShort > h.count
+}
+
+// EntryKey returns the key of the entry that holds the element at an index, so that it can be prefetched. isLong is a
+// guess at the element's form. It returns false if arg is not a number.
+func EntryKey(arg []byte, isLong bool) (k uint64, ok bool) {
 	n, ok := parseUnsigned(arg)
-	return chunkKey(n), ok
+	if k = chunkKey(n); isLong {
+		k, _ = longKey(n)
+	}
+	return k, ok
 }
 
 // index parses an index. If it is invalid, index appends an error to the reply.

@@ -158,7 +158,12 @@ func (x *trial) expect(want, name string, args ...any) {
 func (x *trial) write() {
 	at, end, texts, before := x.index(), x.index(), x.texts(), len(x.elements)
 	switch x.IntN(12) {
-	case 0, 1, 2, 3:
+	case 0:
+		for i, text := range texts {
+			before, x.elements[at+uint64(i)] = len(x.elements), text
+			x.expect(number(uint64(len(x.elements)-before)), "arset", at+uint64(i), text)
+		}
+	case 1, 2, 3:
 		for i, text := range texts {
 			x.elements[at+uint64(i)] = text
 		}
@@ -166,7 +171,11 @@ func (x *trial) write() {
 	case 4:
 		x.elements[at], x.elements[end] = "7", texts[0]
 		x.expect(number(uint64(len(x.elements)-before)), "armset", at, 7, end, texts[0])
-	case 5, 6:
+	case 5:
+		for i := range x.Uint64N(40) {
+			x.expect(number(x.delete(between(at+i, at+i))), "ardel", at+i)
+		}
+	case 6:
 		x.expect(number(x.delete(between(at, at))+x.delete(between(end, end))), "ardel", at, end)
 	case 7:
 		x.expect(number(x.delete(between(at, end))), "ardelrange", at, end)

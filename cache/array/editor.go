@@ -42,25 +42,36 @@ const chunkWork = 8
 
 // set sets one element.
 func (e *editor) set(index uint64, text []byte) {
-	old, _ := e.m.Get(chunkKey(index), nil)
-	var room [8]byte
-	s, ok := chunk(old).splice(slotOf(index), text, &room)
-	if !ok && len(text) > maxShort && chunk(old).get(slotOf(index)).form == long { // the chunk stays as it is
-		replaced, _ := e.m.Get(longKey(index))
-		e.longBytes -= uint64(len(replaced))
-		e.setLong(index, text)
-		return
+	var header [chunkHeader]byte
+	var s splice
+	old, exists := e.m.Get(chunkKey(index), nil)
+	if !exists {
+		old = emptyFor(text, &header)
 	}
-	if !ok {
+	ok, isLong := s.set(old, slotOf(index), text), len(text) > maxShort
+	switch wasLong := s.wasLong(old); {
+	case !ok || wasLong && !isLong:
 		e.setInChunk(index, [][]byte{text})
 		return
+	case wasLong: // the chunk stays as it is
+		replaced, _ := e.m.Get(longKey(index))
+		e.longBytes -= uint64(len(replaced))
+	default:
+		e.note(index, &s)
+		*e.scratch = s.apply((*e.scratch)[:0], old)
+		e.m.Set(chunkKey(index), nil, *e.scratch)
 	}
-	if s.added {
-		e.count, e.length = e.count+1, max(e.length, index+1)
+	if isLong {
+		e.setLong(index, text)
 	}
-	*e.scratch = s.apply((*e.scratch)[:0], old)
-	e.m.Set(chunkKey(index), nil, *e.scratch)
 	e.c.Pause(chunkWork)
+}
+
+// note updates the head for a splice that sets an element.
+func (h *head) note(index uint64, s *splice) {
+	if s.added {
+		h.count, h.length = h.count+1, max(h.length, index+1)
+	}
 }
 
 // setRun sets the elements from an index on.
@@ -181,19 +192,4 @@ func (e *editor) ranks(low, high uint64) (rank, n int) {
 	rank, _ = e.m.Rank(low, nil)
 	end, _ := e.m.Rank(high+1, nil)
 	return rank, end - rank
-}
-
-// setInPlace sets an existing element if that keeps the length of its chunk, and reports whether it did. It is much
-// faster than an editor.
-func setInPlace(v module.MapValue, index uint64, text []byte) bool {
-	if len(text) > maxShort {
-		return false
-	}
-	old, _ := v.Map().Get(chunkKey(index), nil)
-	var room [8]byte
-	s, ok := chunk(old).splice(slotOf(index), text, &room)
-	if ok = ok && s.inPlace(); ok {
-		copy(v.Edit(chunkKey(index), nil)[s.at:], s.bytes)
-	}
-	return ok
 }

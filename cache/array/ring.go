@@ -16,9 +16,12 @@ func Insert(c *module.MapCall) {
 	if !ok || takesLong(c) {
 		return
 	}
-	texts := c.Args[2:]
-	if !fits(parseHead(v.Head()).next, len(texts)) {
+	next, texts := parseHead(v.Head()).next, c.Args[2:]
+	if !fits(next, len(texts)) {
 		c.Reply.Error("ERR insert index overflow")
+		return
+	}
+	if insertInPlace(c, v, next, texts, "arinsert") {
 		return
 	}
 	e := edit(c, v)
@@ -26,6 +29,19 @@ func Insert(c *module.MapCall) {
 	e.next += uint64(len(texts))
 	e.close(v, "arinsert")
 	replyUnsigned(c.Reply, e.next-1)
+}
+
+// insertInPlace completes a command that stores one text at the cursor, if setInPlace can do that.
+func insertInPlace(c *module.MapCall, v module.MapValue, index uint64, texts [][]byte, event string) (ok bool) {
+	if len(texts) == 1 {
+		_, ok = setInPlace(c, v, index, texts[0])
+	}
+	if ok {
+		setNext(v, index+1)
+		v.Event(module.ArrayEvent, event)
+		replyUnsigned(c.Reply, index)
+	}
+	return ok
 }
 
 // Next implements ARNEXT key.
@@ -85,11 +101,7 @@ func Ring(c *module.MapCall) {
 	}
 	h, size, texts := parseHead(v.Head()), uint64(signed), c.Args[3:]
 	resizes := size < h.length || size > h.length && 0 < h.next && h.next < h.length
-	mayFit := len(texts) == 1 && len(texts[0]) <= len(numeral{}) // longer texts rarely have equal lengths
-	if at := h.next % size; !resizes && mayFit && setInPlace(v, at, texts[0]) {
-		setNext(v, at+1)
-		v.Event(module.ArrayEvent, "arring")
-		c.Reply.Int(int64(at))
+	if !resizes && insertInPlace(c, v, h.next%size, texts, "arring") {
 		return
 	}
 	var kept backlog

@@ -1,6 +1,8 @@
 package array
 
 import (
+	"bytes"
+
 	"duva/cache/module"
 	"duva/cache/types"
 )
@@ -76,12 +78,17 @@ func (c chunk) elements(m *types.Map, base uint64, wanted slots, back bool,
 	visit func(index uint64, e element) (work int, more bool),
 ) (left slots, done int, more bool) {
 	var positions [chunkSlots]uint16
+	var longs *longTexts
 	all, holdsTexts := c.slots(), c.width() == 0
 	if holdsTexts {
 		at := chunkHeader + all.count()
 		for i, length := range c.lengths() {
 			positions[i] = uint16(at)
 			at += shortLength(length)
+		}
+		if bytes.IndexByte(c.lengths(), longMark) >= 0 {
+			longs = new(longTexts)
+			longs.find(m, base, wanted)
 		}
 	}
 	for more = true; wanted != 0 && more && done < batchWork; {
@@ -91,7 +98,7 @@ func (c chunk) elements(m *types.Map, base uint64, wanted slots, back bool,
 		if !holdsTexts {
 			e.number = c.integer(i)
 		} else if e = c.text(int(positions[i]), c[chunkHeader+i]); e.form == long {
-			e.text, _ = m.Get(longKey(index))
+			e.text = longs[slot]
 			done += lookupWork + len(e.text)/bytesPerWork
 		}
 		var work int
@@ -99,6 +106,22 @@ func (c chunk) elements(m *types.Map, base uint64, wanted slots, back bool,
 		done += work
 	}
 	return wanted, done, more
+}
+
+// longTexts holds the texts of a chunk's long elements by their slots.
+type longTexts [chunkSlots][]byte
+
+// find finds the wanted texts of the chunk whose first index is base. They are consecutive entries, so one search is
+// enough.
+func (t *longTexts) find(m *types.Map, base uint64, wanted slots) {
+	first, name := longKey(base + uint64(wanted.lowest()))
+	last, _ := longKey(base + uint64(wanted.highest()))
+	m.EachFrom(first, name, false, func(k uint64, name, text []byte) bool {
+		if first <= k && k <= last { // EachFrom may start at the entry before
+			t[slotOf(2*(k-longKeys)+uint64(name[0]))] = text
+		}
+		return k <= last
+	})
 }
 
 // lookupWork is the work of finding an entry.

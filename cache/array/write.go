@@ -17,10 +17,12 @@ func Set(c *module.MapCall) {
 	if !ok || takesLong(c) {
 		return
 	}
-	if len(texts) == 1 && setInPlace(v, first, texts[0]) {
-		v.Event(module.ArrayEvent, "arset")
-		c.Reply.Int(0)
-		return
+	if len(texts) == 1 {
+		if added, ok := setInPlace(c, v, first, texts[0]); ok {
+			v.Event(module.ArrayEvent, "arset")
+			c.Reply.Int(added)
+			return
+		}
 	}
 	e := edit(c, v)
 	before := e.count
@@ -74,6 +76,11 @@ func deleteSpans(c *module.MapCall, step int, event string) {
 	}
 	spanAt := func(i int) span { return between(validIndex(c.Args[i]), validIndex(c.Args[i+step-1])) }
 	h, first, most := parseHead(v.Head()), 0, uint64(0)
+	if len(c.Args) == 3 && deleteInPlace(c, v, validIndex(c.Args[2])) {
+		v.Event(module.ArrayEvent, event)
+		c.Reply.Int(1)
+		return
+	}
 	for i := 2; i < len(c.Args); i += step {
 		s := spanAt(i)
 		if most += min(s.size(), h.count); first == 0 && s.occupied(v.Map(), c.Pause) {
