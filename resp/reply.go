@@ -89,6 +89,12 @@ func (r *Reply) Int(n int64) {
 	r.Buf = appendLongNumber(r.Buf, ':', n)
 }
 
+// IntText is like Int for a number that ParseInt has accepted. Copying its text is faster than formatting it.
+func (r *Reply) IntText(text []byte) {
+	r.need(headBytes)
+	r.Buf = append(append(append(r.Buf, ':'), text...), '\r', '\n')
+}
+
 // Bulk appends `$len` and a copy of b. For large values see Blob.
 func (r *Reply) Bulk(b []byte) {
 	if r.mayShare(len(b)) && r.share(b, nil) {

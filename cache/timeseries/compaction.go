@@ -208,16 +208,17 @@ func (w *writer) apply(key int, v module.MapValue) {
 
 // update changes a destination. A result that is older than the destination's retention is dropped.
 func (w *writer) update(destination module.MapValue, u update) {
+	c := change{Sample: u.Sample}
 	switch u.kind {
 	case closes:
-		if _, fault := w.put(destination, destination.Head(), u.Sample, PolicyLast); fault == "" {
+		if w.put(destination, destination.Head(), &c, PolicyLast) == "" {
 			destination.Event(module.ModuleEvent, "ts.add:dest")
 		}
 	case merges:
-		w.put(destination, destination.Head(), u.Sample, u.policy)
+		w.put(destination, destination.Head(), &c, u.policy)
 	case amends:
 		if w.memory.hasSample(Open(destination.Map()), u.Time, u.Time) {
-			w.put(destination, destination.Head(), u.Sample, PolicyLast)
+			w.put(destination, destination.Head(), &c, PolicyLast)
 		}
 	case erases:
 		w.erase(destination, u.Time, u.through)

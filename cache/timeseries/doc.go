@@ -22,7 +22,8 @@
 //
 // The tail holds the newest samples, and is empty only if the series is. Appending to it changes the head in place. It
 // grows in steps, so that a small series is small. When it overflows, its oldest 256 samples are sealed in a block. Any
-// other change decodes one block or the tail, and stores it again.
+// other change decodes one block or the tail, and stores it again. TS.MADD does that once for consecutive samples of a
+// series without rules that belong in the same block.
 //
 // # Retention
 //

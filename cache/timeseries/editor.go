@@ -15,30 +15,39 @@ type editor struct {
 	encoded     []byte
 }
 
-// seek loads the tail or block in which a timestamp belongs. It returns the timestamp's position, and reports whether a
-// sample has it.
-func (e *editor) seek(s Series, t int64) (i int, found bool) {
-	e.loadedBytes = 0
-	load := func(bytes int) bool {
-		e.loadedBytes = bytes
+// seek loads the tail or block in which a timestamp belongs.
+func (e *editor) seek(s Series, t int64) {
+	if e.loadedBytes = s.blockFor(t, &e.block); e.loadedBytes == 0 {
+		e.loadTail(s.head(), 0)
+	} else {
 		e.decode()
-		return false
 	}
-	if h := s.head(); h.covers(t) {
-		e.loadTail(h, 0)
-	} else if s.eachBlockBack(t, &e.block, load); e.loadedBytes == 0 {
-		s.eachBlock(t, endOfTime, &e.block, load) // t precedes all blocks
-	}
-	return slices.BinarySearch(e.times, t)
 }
 
-// put completes seek, by replacing or inserting a sample.
-func (e *editor) put(s Series, i int, found bool, sample Sample) {
-	if found {
-		e.values[i] = sample.Value
-	} else {
-		e.insert(i, sample)
+// holds reports whether seek would load the same block as the last time.
+func (e *editor) holds(s Series, t int64) bool {
+	var k block.Block
+	return s.blockFor(t, &k) > 0 && k.First == e.block.First
+}
+
+// blockFor opens the sealed block in which a timestamp belongs, and returns its encoded size. It returns 0 if the
+// timestamp belongs in the tail.
+func (s Series) blockFor(t int64, k *block.Block) (size int) {
+	if s.head().covers(t) {
+		return 0
 	}
+	first := func(bytes int) bool {
+		size = bytes
+		return false
+	}
+	if s.eachBlockBack(t, k, first); size == 0 {
+		s.eachBlock(t, endOfTime, k, first) // t precedes all blocks
+	}
+	return size
+}
+
+// store stores the samples that seek has loaded, after a sample has been replaced or inserted at position i.
+func (e *editor) store(s Series, i int) {
 	switch {
 	case e.loadedBytes == 0:
 		e.storeTail(s)

@@ -34,6 +34,10 @@ func (w *workspace) release() {
 type writer struct {
 	*module.MapCall
 	memory *workspace
+
+	// A command with many samples for one sealed block encodes that block only once.
+	defers  bool            // put may leave a changed block in the workspace
+	pending module.MapValue // the series of that block, or nil
 }
 
 func (w *writer) workspace() *workspace {

@@ -3,8 +3,10 @@ package timeseries
 import (
 	"bytes"
 	"cmp"
+	"slices"
 
 	"duva/cache/module"
+	"duva/cache/timeseries/block"
 )
 
 // Error replies whose text programs compare.
@@ -111,7 +113,7 @@ func Add(c *module.MapCall) {
 	}
 	w := writer{MapCall: c}
 	if v, ok = w.createIfMissing(v, c.Args[4:]); ok {
-		w.add(0, v, s, d.onDuplicate, module.ModuleEvent, "ts.add")
+		w.addParsed(0, v, s, c.Args[2], d.onDuplicate)
 	}
 	w.finish()
 }
@@ -129,13 +131,16 @@ func MAdd(c *module.MapCall) {
 	var isSeries bool
 	for key := range len(args) / 3 {
 		if key%module.KeysPerStage == 0 || !bytes.Equal(args[3*key], args[3*key-3]) {
+			w.flush()
 			v, isSeries = c.Find(key, Type)
+			w.defers = isSeries && v.Exists() && !head(v.Head()).hasRules() // rules read the source's samples
 		}
 		s, fault := parseSample(c, args[3*key+1:])
 		if !failed(c, fault) && !failed(c, faultIf(!isSeries || !v.Exists(), errNotSeries)) {
-			w.add(key, v, s, PolicyUnset, module.ModuleEvent, "ts.add")
+			w.addParsed(key, v, s, args[3*key+1], PolicyUnset)
 		}
 	}
+	w.flush()
 	w.finish()
 }
 
@@ -169,7 +174,10 @@ func increment(c *module.MapCall, sign float64, event string) {
 	case !isNumber(last.Value):
 		c.Reply.Error("ERR TSDB: cannot increment/decrement NaN value")
 	default:
-		w.add(0, v, Sample{t, last.Value + float64(sign*amount)}, PolicyLast, module.GenericEvent, event)
+		if w.add(0, v, Sample{t, last.Value + float64(sign*amount)}, PolicyLast) {
+			v.Event(module.GenericEvent, event)
+			c.Reply.Int(t)
+		}
 	}
 	w.finish()
 }
@@ -191,30 +199,44 @@ func (w *writer) createIfMissing(v module.MapValue, options [][]byte) (module.Ma
 	return w.createWithRules(v, d.Options, labels, policy), true
 }
 
-// add adds a sample as a client's command does: it applies the rules, publishes an event, and replies. policy may be
-// PolicyUnset, and then that of the series applies.
-func (w *writer) add(key int, v module.MapValue, s Sample, policy Policy, class module.EventClass, event string) {
+// addParsed adds a sample from parseSample, publishes an event, and replies. timestamp is the argument for its time.
+func (w *writer) addParsed(key int, v module.MapValue, s Sample, timestamp []byte, policy Policy) {
+	if !w.add(key, v, s, policy) {
+		return
+	}
+	if v.Event(module.ModuleEvent, "ts.add"); string(timestamp) == "*" {
+		w.Reply.Int(s.Time)
+	} else {
+		w.Reply.IntText(timestamp)
+	}
+}
+
+// add adds a sample and applies the rules. If it ignores or refuses the sample, it replies and returns false. policy may
+// be PolicyUnset, and then that of the series applies.
+func (w *writer) add(key int, v module.MapValue, s Sample, policy Policy) (added bool) {
 	h := head(v.Head())
-	if policy = cmp.Or(policy, Policy(h[policyAt])); policy == PolicyUnset {
+	if policy == PolicyUnset {
+		policy = Policy(h[policyAt])
+	}
+	if policy == PolicyUnset {
 		policy = defaultOptions(w.Settings).Duplicates
 	}
 	last, hasLast := h.last()
 	appends, hasRules := !hasLast || s.Time > last.Time, h.hasRules()
 	if policy == PolicyLast && hasLast && s.Time >= last.Time && h.ignores(s, last) {
 		w.Reply.Int(last.Time)
-		return
+		return false
 	}
-	done, fault := w.put(v, h, s, policy)
-	if failed(w.MapCall, fault) {
-		return
+	done := change{Sample: s}
+	if failed(w.MapCall, w.put(v, h, &done, policy)) {
+		return false
 	}
 	if hasRules && appends {
 		w.forward(key, v, s, !isNumber(last.Value))
 	} else if hasRules {
 		w.repair(key, v, s.Time, s.Time, &done)
 	}
-	v.Event(class, event)
-	w.Reply.Int(s.Time)
+	return true
 }
 
 // change describes a sample that has been stored.
@@ -230,29 +252,53 @@ func (c *change) resolve(old Sample, policy Policy) (ok bool) {
 	return ok
 }
 
-// put stores a sample in the series whose head is h. If it fails, it changes nothing.
-func (w *writer) put(v module.MapValue, h head, s Sample, policy Policy) (done change, fault string) {
-	if done.Sample = s; s.Time < h.floor() {
-		return done, errTooOld
+// put stores the sample of c in the series whose head is h, and completes c. If it fails, it changes nothing.
+func (w *writer) put(v module.MapValue, h head, c *change, policy Policy) (fault string) {
+	if c.Time < h.floor() {
+		return errTooOld
 	}
-	if i := h.search(s.Time); h.covers(s.Time) {
-		found := i < h.tailSamples() && h.time(i) == s.Time
-		if found && !done.resolve(h.sample(i), policy) {
-			return done, errDuplicate
+	if i := h.search(c.Time); h.covers(c.Time) {
+		found := i < h.tailSamples() && h.time(i) == c.Time
+		if found && !c.resolve(h.sample(i), policy) {
+			return errDuplicate
 		}
 		if found || h.hasRoom() {
-			head(v.EditHead()).put(i, found, done.Sample)
-			return done, ""
+			head(v.EditHead()).put(i, found, c.Sample)
+			return ""
 		}
 	}
 	e := w.workspace()
-	i, found := e.seek(Open(v.Map()), s.Time)
-	if found && !done.resolve(e.at(i), policy) {
-		return done, errDuplicate
+	if w.pending == nil || !e.holds(Open(v.Map()), c.Time) {
+		w.flush()
+		e.seek(Open(v.Map()), c.Time)
 	}
-	e.put(Open(v.Write()), i, found, done.Sample)
-	v.Close()
-	return done, ""
+	i, found := slices.BinarySearch(e.times, c.Time)
+	switch {
+	case !found:
+		e.insert(i, c.Sample)
+	case c.resolve(e.at(i), policy):
+		e.values[i] = c.Value
+	default:
+		return errDuplicate
+	}
+	if w.pending = v; !w.defers || e.loadedBytes == 0 || e.len() > block.MaxSamples {
+		w.store(i)
+	}
+	return ""
+}
+
+// flush stores the block that put has left in the workspace, if there is one.
+func (w *writer) flush() {
+	if w.pending != nil {
+		w.store(0) // the position only matters if the block has overflowed
+	}
+}
+
+// store calls editor.store for the pending series.
+func (w *writer) store(i int) {
+	w.memory.store(Open(w.pending.Write()), i)
+	w.pending.Close()
+	w.pending = nil
 }
 
 // Del implements TS.DEL.
