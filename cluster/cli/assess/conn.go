@@ -24,6 +24,9 @@ const (
 
 var errTooLong = errors.New("the server's reply is too long; assess one of its RDB files instead")
 
+// refusal is the error for a command that the server does not know or allow. The connection remains usable.
+type refusal struct{ error }
+
 // unavailable lists the error codes of a server that is temporarily unavailable.
 var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
 
@@ -59,7 +62,11 @@ func (c *conn) flush() ([]resp.Value, error) {
 			return nil, explain(c.Name, outbound.ErrUnexpected)
 		}
 		if text := reply.Err(); text != "" && !concernsKey(text) {
-			return nil, explain(c.Name, errors.New(text))
+			err := explain(c.Name, errors.New(text))
+			if strings.HasPrefix(text, "NOPERM ") || strings.HasPrefix(text, "ERR ") {
+				return nil, refusal{err}
+			}
+			return nil, err
 		}
 		replies[i] = reply
 		answer = answer[n:]

@@ -7,6 +7,7 @@
 //	scan.go      the survey of types and sizes, and the search for huge keys
 //	fetch.go     fetches the sampled values
 //	parts.go     reads parts of huge values
+//	excerpts.go  the same for arrays, time series and vector sets
 //	progress.go  the progress line on a terminal
 //
 // # Design

@@ -1,9 +1,11 @@
 package assess
 
 import (
+	"errors"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cluster/cli/assess/estimate"
 	"duva/persist/rdb"
@@ -13,24 +15,39 @@ import (
 // partElements limits the number of elements per command. Only HKEYS may return more; see parts.hash.
 const partElements = 1000
 
-// hugeTypes maps each type to its length command and to the function that reads parts of it.
-var hugeTypes = map[string]struct {
-	length string
+// hugeType describes how to read parts of a value.
+type hugeType struct {
+	length string // the command that returns the length
+	field  string // the length's name, if that command returns several fields
 	read   func(*parts) (*estimate.Value, error)
-}{
-	"string": {"STRLEN", (*parts).text},
-	"list":   {"LLEN", (*parts).list},
-	"set":    {"SCARD", (*parts).set},
-	"hash":   {"HLEN", (*parts).hash},
-	"zset":   {"ZCARD", (*parts).sortedSet},
-	"stream": {"XLEN", (*parts).stream},
+
+	// optional means that a user with +@read may be refused the commands, as Redis does for vector sets. The value then
+	// stays unread.
+	optional bool
 }
+
+var hugeTypes = map[string]hugeType{
+	"string":    {length: "STRLEN", read: (*parts).text},
+	"list":      {length: "LLEN", read: (*parts).list},
+	"set":       {length: "SCARD", read: (*parts).set},
+	"hash":      {length: "HLEN", read: (*parts).hash},
+	"zset":      {length: "ZCARD", read: (*parts).sortedSet},
+	"stream":    {length: "XLEN", read: (*parts).stream},
+	"array":     {length: "ARCOUNT", read: (*parts).array},
+	"TSDB-TYPE": {length: "TS.INFO", field: "totalSamples", read: (*parts).series, optional: true},
+	"vectorset": {length: "VINFO", field: "size", read: (*parts).vectorSet, optional: true},
+}
+
+// tableTypes are the Bloom filter, cuckoo filter, count-min sketch and Top-K. Each is a table of bits or counters that
+// has the same size in Duva, whatever it holds.
+var tableTypes = []string{"MBbloom--", "MBbloomCF", "CMSk-TYPE", "TopK-TYPE"}
 
 // parts reads some elements of a huge value.
 type parts struct {
 	conn   *conn
 	key    *estimate.Key
-	length int64 // length of the whole value
+	length int64      // length of the whole value
+	info   resp.Value // the reply to the length command
 
 	steps, count int64 // the number of commands, and the elements per command
 	bytesLeft    int64 // ends the reading early if the elements are much longer than average
@@ -41,11 +58,29 @@ type parts struct {
 
 // readHuge samples a value that is larger than estimate.WholeBytes. It returns nil if the key no longer exists.
 func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
+	if slices.Contains(tableTypes, k.Type) {
+		return estimate.LongString(k.Memory), nil
+	}
 	kind, known := hugeTypes[k.Type]
 	if !known {
 		return estimate.Unread(k), nil
 	}
-	length, err := c.do(kind.length, k.Name)
+	v, err := c.readParts(k, kind)
+	if _, refused := errors.AsType[refusal](err); err == errTooLong || refused && kind.optional {
+		return estimate.Unread(k), nil
+	}
+	return v, err
+}
+
+func (c *conn) readParts(k *estimate.Key, kind hugeType) (*estimate.Value, error) {
+	info, err := c.do(kind.length, k.Name)
+	if strings.HasPrefix(info.Err(), "NOPERM") { // Redis requires write access to the key for VINFO
+		return estimate.Unread(k), nil
+	}
+	length := info
+	if kind.field != "" {
+		length = field(info, kind.field)
+	}
 	if err != nil || length.Int <= 0 {
 		return nil, err
 	}
@@ -57,14 +92,21 @@ func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 	if !canQueryLengths && (mean > estimate.LongestString || uneven && mean > pipelineBytes/16) {
 		return estimate.Unread(k), nil // any command might return a huge element
 	}
-	p := &parts{conn: c, key: k, length: length.Int, bytesLeft: 2 * k.ReadBytes(), members: map[string]bool{}}
+	p := &parts{conn: c, key: k, length: length.Int, info: info, bytesLeft: 2 * k.ReadBytes(),
+		members: map[string]bool{}}
 	p.count = min(max(pipelineBytes/2/mean, 1), partElements)
 	p.steps = max(k.ReadBytes()/(max(mean, 16)*p.count), 1)
-	v, err := kind.read(p)
-	if err == errTooLong {
-		return estimate.Unread(k), nil
+	return kind.read(p)
+}
+
+// field returns a field of a reply that alternates names and values, or the zero value.
+func field(reply resp.Value, name string) resp.Value {
+	for pair := range slices.Chunk(reply.List, 2) {
+		if string(pair[0].Text) == name {
+			return pair[len(pair)-1]
+		}
 	}
-	return v, err
+	return resp.Value{}
 }
 
 func (p *parts) text() (*estimate.Value, error) { return estimate.LongString(p.length), nil }

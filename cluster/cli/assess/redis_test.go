@@ -61,6 +61,30 @@ func TestRedisAndValkeyAreAssessedWithoutTouchingAKey(t *testing.T) {
 	}
 }
 
+func TestRedissOverheadForArraysAndVectorSetsIsNotCounted(t *testing.T) {
+	write := func(c *proctest.Client) {
+		repeat(t, c, 1000, "ARSET sparse 1#000000000000 #")
+		do(t, c, "ARSET sparse 18446744073709551614 last")
+		addVectors(t, c, "vectors")
+	}
+	_, duva := startDuva(t)
+	write(duva)
+	want := do(t, duva, "MEMORY USAGE sparse").Int + do(t, duva, "MEMORY USAGE vectors").Int
+	dir := t.TempDir()
+	port, c := startRedis(t, redistest.Redis(t), "--port", "--dir", dir)
+	write(c)
+	assert.Contains(t, report(t, readerURL(port), patient), "is a guess", "vector set commands are not in @read")
+	do(t, c, "ACL SETUSER reader +vinfo")
+	assert.NotContains(t, report(t, readerURL(port), patient), "disappeared", "they also need write access to the key")
+	do(t, c, "ACL SETUSER reader (~* +vinfo +vrandmember +vgetattr)")
+	do(t, c, "SAVE")
+	for _, source := range []string{readerURL(port), filepath.Join(dir, "dump.rdb")} {
+		text := report(t, source, patient)
+		assert.InEpsilon(t, want, rawBytes(t, text), 0.15, text)
+		assert.NotContains(t, text, "is a guess")
+	}
+}
+
 func TestAllShardsOfARedisClusterAreAssessed(t *testing.T) {
 	buses := porttest.Free(t, 2)
 	start := func(bus int) (int, *proctest.Client) {

@@ -16,6 +16,7 @@
 //	sample.go     chooses the keys to read
 //	reconcile.go  memory that the survey does not account for, and where to look for it
 //	value.go      a value, or parts of a huge one
+//	excerpt.go    parts of a huge array, time series or vector set
 //	file.go       the survey of an RDB file
 //	gauge.go      the survey of the keys being restored into a running server
 //	engine.go     measures values and tables in a keyspace

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"duva/cache"
+	"duva/cache/vectorset"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -75,19 +76,22 @@ func FromEntries(k *Key, entries []resp.Value, length int64) *Value {
 // elements would need, the container must have a few huge elements or many pending entries, and the difference counts
 // as unread.
 func (v *Value) extend(k *Key, elements, length int64) {
-	times := max(1, float64(length)/float64(elements))
-	v.part = true
-	v.scale *= times
-	v.long *= times
-
+	v.scaleUp(elements, length)
 	overhead := 128.0 // the server's maximum overhead per element
 	if k.Type == "list" || k.Type == "stream" {
 		overhead = 8
 	}
 	explained := float64(v.Bytes())*v.scale + v.long + overhead*float64(length)
-	if float64(k.Memory) > 1.5*explained && times > 1 {
+	if float64(k.Memory) > 1.5*explained && length > elements {
 		v.unread = float64(k.Memory) - explained
 	}
+}
+
+func (v *Value) scaleUp(elements, length int64) {
+	times := max(1, float64(length)/float64(elements))
+	v.part = true
+	v.scale *= times
+	v.long *= times
 }
 
 // Builder collects a container's elements. Of a large container, it keeps only evenly spaced runs of adjacent elements,
@@ -96,6 +100,7 @@ func (v *Value) extend(k *Key, elements, length int64) {
 type Builder struct {
 	kind    rdb.Type
 	mapType string // the name of the type, once all elements of a map have been read
+	index   int64  // the memory of a vector set's index, likewise
 	runs    []run  // the runs that are kept: every stride-th one, except for a stream
 	stride  int
 	current run
@@ -230,7 +235,9 @@ func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
 		skipped = r.Skipped()
 		e, err := r.Element()
 		if err == nil && item.Type == rdb.TypeMap {
-			b.mapType = cache.MapTypeName(&e)
+			if b.mapType = cache.MapTypeName(&e); b.mapType == vectorset.Type.Name {
+				b.index = int64(vectorset.IndexBytesOf(e.Value))
+			}
 		}
 		switch {
 		case err == io.EOF:
@@ -253,7 +260,7 @@ func (b *Builder) valueOf(k *Key, item *rdb.Event) (*Value, error) {
 	switch {
 	// A part of a map can't be loaded. Its entries are packed already, so their length is a good estimate.
 	case item.Type == rdb.TypeMap && (b.long > 0 || b.bytes > WholeBytes):
-		return &Value{scale: 1, part: true, long: float64(b.bytes + b.long), longest: b.longest}, nil
+		return &Value{scale: 1, part: true, long: float64(b.bytes + b.long + b.index), longest: b.longest}, nil
 	case item.Type.Shape() != rdb.NoContainer:
 		return b.container(k), nil
 	case b.long > 0 || b.bytes > WholeBytes:
