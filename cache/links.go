@@ -110,6 +110,9 @@ func (m *mapCall) Linked(from int, name []byte, t *module.MapType) (module.MapVa
 	}
 	s.layout.SetKey(k, append(buffer, name...))
 	if !s.canLink(own, k) {
+		if !m.peeks && !s.draft && s.createsLinked(c) {
+			s.links.skipped.Store(true)
+		}
 		return nil, false
 	}
 	it, found := s.find(c, k)
@@ -130,6 +133,10 @@ func (m *mapCall) Linked(from int, name []byte, t *module.MapType) (module.MapVa
 	v := m.valueOf(k, it, t)
 	return v, v != nil
 }
+
+// SkippedPolicyRule reports whether, since the last call, a new time series went without a rule of ts-compaction-policy
+// because the destination is in another slot. It is safe for concurrent use.
+func (s *Space) SkippedPolicyRule() bool { return s.links.skipped.Swap(false) }
 
 // rememberLink notes that the client's copy of a key also depends on a linked key.
 func (s *Space) rememberLink(c *Call, own, linked *Key) {

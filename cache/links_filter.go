@@ -10,6 +10,8 @@ import "sync/atomic"
 type linkFilter struct {
 	words atomic.Pointer[[linkFilterBits / 64]atomic.Uint64] // nil until the first key is added
 	added atomic.Uint64                                      // counts the calls to add
+
+	skipped atomic.Bool // see Space.SkippedPolicyRule
 }
 
 const linkFilterBits = 1 << 20

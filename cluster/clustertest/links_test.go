@@ -134,3 +134,18 @@ func TestScenarioAnyNodeAnswersALabelQueryCompletelyOrNotAtAll(t *testing.T) {
 		w.net.heal()
 	})
 }
+
+func TestScenarioASeriesThatThePolicyCannotCompactIsAFinding(t *testing.T) {
+	runQuiet(t, Plan{Servers: 1, Shards: 2, Factor: 1}, func(t *testing.T, w *World) {
+		c := w.talk(w.servers[0])
+		c.sayAll("TS.ADD earlier 1 1; CONFIG SET ts-compaction-policy avg:1M:7d")
+		w.pass(2 * time.Second)
+		c.sayAll("TS.ADD earlier 2 1; TS.ADD {tagged} 1 1")
+		require.Equal(t, ":1", c.say("EXISTS {tagged}_AVG_60000"))
+		w.pass(2 * time.Second)
+		assert.NotContains(t, c.say("HEALTH FINDINGS"), "compaction-policy-skipped")
+		c.sayAll("TS.ADD untagged 1 1")
+		w.pass(2 * time.Second)
+		assert.Contains(t, c.say("HEALTH FINDINGS"), "compaction-policy-skipped")
+	})
+}

@@ -33,3 +33,14 @@ var scanRefused = rule{id: "script-scan-refused", severity: Warning, rest: 10 * 
 				"If the application hides the error, keys that it meant to delete still exist.")
 		}
 	}}
+
+var policySkipped = rule{id: "compaction-policy-skipped", severity: Warning, rest: 24 * time.Hour,
+	when: "in the last day, a sharded cluster created a time series without the rules of ts-compaction-policy",
+	advice: "Put a hash tag in the name of each new series, as in {temp}, so that its destinations share its slot. " +
+		"Add rules to existing series with TS.CREATERULE.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Cluster != nil && f.Cluster.SkippedRule {
+			found("", "A new time series got no rules from ts-compaction-policy, because its name has no hash tag. "+
+				"Its samples are not aggregated, and are lost when its retention drops them.")
+		}
+	}}
