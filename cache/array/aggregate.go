@@ -34,7 +34,7 @@ func Op(c *module.MapCall) {
 	case !ok:
 		return
 	case op < 0:
-		c.Reply.Error("ERR unknown operation")
+		c.Reply.Error("ERR unknown operation; use SUM, MIN, MAX, AND, OR, XOR, MATCH or USED")
 		return
 	case op == match && len(c.Args) != 6:
 		c.Reply.Error("ERR MATCH requires a value argument")

@@ -19,8 +19,8 @@ import (
 
 var commands = map[string]func(*module.MapCall){
 	"arcount": Count, "ardel": Del, "ardelrange": DelRange, "arget": Get, "argetrange": GetRange, "argrep": Grep,
-	"arinsert": Insert, "arlastitems": LastItems, "arlen": Len, "armset": MSet, "arnext": Next, "arop": Op,
-	"arring": Ring, "arscan": Scan, "arseek": Seek, "arset": Set,
+	"arinfo": Info, "arinsert": Insert, "arlastitems": LastItems, "arlen": Len, "armset": MSet, "arnext": Next,
+	"arop": Op, "arring": Ring, "arscan": Scan, "arseek": Seek, "arset": Set,
 }
 
 // do runs a command on the key "a". Each argument is a string, a number or a slice of strings.
@@ -311,4 +311,31 @@ func TestOnlyChangesPublishEvents(t *testing.T) {
 	assert.Contains(t, do(s, "arset", uint64(maxIndex), "x", "y"), "overflow")
 	do(s, "ardelrange", 9, 0)
 	assert.Equal(t, []string{"arset a", "arset a", "ardelrange a", "del a"}, s.Events)
+}
+
+func TestInfoCountsSlicesOfTheSizeThatItReports(t *testing.T) {
+	s := moduletest.New()
+	has := func(n int) {
+		t.Helper()
+		info := do(s, "arinfo", "full")
+		for _, field := range []string{"slices", "directory-size", "sparse-slices"} {
+			assert.Contains(t, info, fmt.Sprintf("%s:%d\r\n", bulk(field), n))
+		}
+	}
+	do(s, "arset", 0, slices.Repeat([]string{"x"}, 10_000))
+	has(3)
+	do(s, "armset", 3*redisSliceSize-1, "x", uint64(maxIndex), strings.Repeat("long", 100))
+	has(4)
+	for i := range 2000 { // enough to pause
+		do(s, "arset", (i+1)<<40, "x")
+	}
+	has(2004)
+}
+
+func TestAnUnknownOperationListsTheValidOnes(t *testing.T) {
+	reply := do(moduletest.New(), "arop", 0, 1, "avg")
+	assert.Contains(t, reply, "ERR unknown operation; use ")
+	for _, name := range operationNames {
+		assert.Contains(t, reply, " "+strings.ToUpper(name))
+	}
 }
