@@ -101,7 +101,7 @@ func (d *definition) set(o int, arg, second []byte) (fault string) {
 		d.Duplicates, fault = parsePolicyOption(arg)
 	case retentionOption:
 		if d.Retention, ok = parseNatural(arg); !ok {
-			return "ERR TSDB: Couldn't parse RETENTION"
+			return "ERR TSDB: Couldn't parse RETENTION; give a whole number of milliseconds, or 0 for no limit"
 		}
 	case chunkSizeOption:
 		if d.ChunkBytes, ok = resp.ParseInt(arg); !ok {

@@ -116,7 +116,7 @@ func (q *Query) parseCount(args [][]byte) (fault string) {
 func parseAggregation(args [][]byte) (list []Aggregator, duration int64, fault string) {
 	duration, ok := resp.ParseInt(argument(args, 1))
 	if !ok {
-		return nil, 0, "ERR TSDB: Couldn't parse AGGREGATION"
+		return nil, 0, "ERR TSDB: Couldn't parse AGGREGATION; give an aggregator and a whole number of milliseconds"
 	}
 	for name := range bytes.SplitSeq(args[0], []byte(",")) {
 		g, ok := ParseAggregator(name)
@@ -124,7 +124,8 @@ func parseAggregation(args [][]byte) (list []Aggregator, duration int64, fault s
 		case len(name) == 0:
 			return nil, 0, "ERR TSDB: Empty aggregation type in list"
 		case !ok:
-			return nil, 0, "ERR TSDB: Unknown aggregation type"
+			return nil, 0, "ERR TSDB: Unknown aggregation type; use min, max, sum, avg, count, first, last, range, " +
+				"std.p, std.s, var.p, var.s, twa, countnan or countall"
 		case len(list) == maxAggregators:
 			return nil, 0, "ERR TSDB: Too many aggregation types; at most 16 are allowed"
 		}

@@ -94,6 +94,22 @@ func TestAnInvalidQuerySaysWhatIsWrong(t *testing.T) {
 	}
 }
 
+func TestAnErrorSaysHowToCorrectTheQuery(t *testing.T) {
+	for command, want := range map[string]string{
+		"TS.MGET FILTER a=b withlabels":                  "failed parsing labels; FILTER must come after the other options",
+		"TS.MRANGE - + FILTER a=b COUNT 1":               "failed parsing labels; FILTER must come after the other options",
+		"TS.MGET FILTER a!=b":                            "matcher; one filter must have the form label=value",
+		"TS.MRANGE - + FILTER a=x GROUPBY a REDUCE last": "; use min, max, sum, avg, count, range, std.p, std.s",
+	} {
+		_, fault := parse(command)
+		assert.Contains(t, fault, want, command)
+	}
+	for _, command := range []string{"TS.MGET FILTER a=(x", "TS.MRANGE - + FILTER a=x other", "TS.QUERYINDEX a=b COUNT"} {
+		_, fault := parse(command)
+		assert.Equal(t, "ERR TSDB: failed parsing labels", fault, "clients compare this text")
+	}
+}
+
 func TestTheShapesOfReplies(t *testing.T) {
 	series := add(moduletest.New(), "k", 1, 2, "a b c d")
 	for _, tt := range []struct{ command, resp2, resp3 string }{

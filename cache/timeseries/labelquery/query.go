@@ -163,21 +163,33 @@ func (q *Query) parseFilters(args [][]byte) (fault string) {
 	for i, arg := range args {
 		var ok bool
 		if q.filters[i], ok = parseFilter(arg); !ok {
-			return "ERR TSDB: failed parsing labels"
+			return q.filterFault(args[i:])
 		}
 		selective = selective || q.filters[i].selects()
 	}
 	if !selective {
-		return "ERR TSDB: please provide at least one matcher"
+		return "ERR TSDB: please provide at least one matcher; one filter must have the form label=value"
 	}
 	return ""
+}
+
+// filterFault returns the error for the invalid filter at the start of args.
+func (q *Query) filterFault(args [][]byte) string {
+	const fault = "ERR TSDB: failed parsing labels" // clients compare the whole text for a malformed filter
+	n, _ := new(timeseries.Query).ParseOption(args)
+	isOption := n > 0 || module.Is(args[0], "WITHLABELS") || module.Is(args[0], "SELECTED_LABELS")
+	if isOption && q.Kind != Keys {
+		return fault + "; FILTER must come after the other options"
+	}
+	return fault
 }
 
 func (q *Query) parseGrouping(label, reducer []byte) (fault string) {
 	g, known := timeseries.ParseAggregator(reducer)
 	switch {
 	case !known, g == timeseries.First, g == timeseries.Last, g == timeseries.TWA:
-		return "ERR TSDB: Invalid reducer type"
+		return "ERR TSDB: Invalid reducer type; use min, max, sum, avg, count, range, std.p, std.s, var.p, var.s, " +
+			"countnan or countall"
 	case len(q.ranges.Aggregators) > 1:
 		return "ERR TSDB: GROUPBY is not allowed when multiple aggregators are specified"
 	}
