@@ -15,6 +15,7 @@ type nearest struct {
 	search   *vector.Search // nil once it is done
 	changes  uint64         // Index.changes at the start
 	capacity int
+	spans    []span // the tree entries that have yet to be listed, if the trees cover the query
 
 	// keys remembers each document's key as of when the document was measured. Keys break ties between equal distances,
 	// and that order must hold even if a document changes later.
@@ -25,14 +26,17 @@ type nearest struct {
 }
 
 // treeLimit returns the most candidates that a query with a sketched clause takes from the trees. If they yield more,
-// it is cheaper to scan the sketches and test only the nearest documents. That is so sooner if each candidate costs a
-// key lookup, and the sketches rule out most: those of long vectors, or with the margin of an approximate search.
+// it is cheaper to scan all sketches and test only the nearest documents. That is so sooner with the margin of an
+// approximate search.
 func (x *Index) treeLimit(c *vectorClause) int {
-	if f := &x.def.fields[c.field]; f.vector.Approximate && !f.copied() {
-		return x.count / 16
+	if x.def.fields[c.field].vector.Approximate {
+		return x.count / 8
 	}
-	return x.count / min(max(len(c.vector)/64, 4), 16)
+	return x.count / 4
 }
+
+// minListed is the number of candidates from the trees at which it pays to consult their sketches.
+const minListed = 4
 
 // sketchedClause returns a vector clause whose sketches can supply all candidates of the query, or none.
 func (q *request) sketchedClause() int {
@@ -57,13 +61,17 @@ func (q *request) requiredRange(n *node) int {
 	return none
 }
 
-func (s *Search) newNearest(clause int) *nearest {
+// newNearest starts a search of the documents in spans, or of all if there are none.
+func (s *Search) newNearest(clause int, spans []span) *nearest {
 	c, r := s.q.vectors[clause], s.scan.reader
-	n := &nearest{clause: clause, search: r.idle, changes: s.scan.index.changes}
+	n := &nearest{clause: clause, search: r.idle, changes: s.scan.index.changes, spans: spans}
 	if r.idle = nil; n.search == nil {
 		n.search = new(vector.Search)
 	}
 	q := vector.Query{Vector: c.vector, K: vector.All, Radius: c.radius, Mode: vector.Exact}
+	if len(spans) > 0 {
+		q.Among = func(docs []uint32) []uint32 { return s.listSpans(n, docs) }
+	}
 	if clause == s.q.knn {
 		s.limitToNearest(n, &q)
 	} else {
@@ -79,6 +87,25 @@ func (s *Search) newNearest(clause int) *nearest {
 	return n
 }
 
+// listSpans implements vector.Query.Among.
+func (s *Search) listSpans(n *nearest, docs []uint32) []uint32 {
+	for len(docs) == 0 && len(n.spans) > 0 {
+		s.left -= lookupWork
+		p := &n.spans[0]
+		entries := s.scan.index.postings[p.field].from(p.next)
+		for _, e := range entries {
+			if e.key() > p.last {
+				break
+			}
+			docs, p.next = append(docs, e.doc), entryOf(e.key(), e.doc+1)
+		}
+		if len(docs) == 0 || len(docs) < len(entries) {
+			n.spans = n.spans[1:]
+		}
+	}
+	return docs
+}
+
 var excluded = float32(math.NaN())
 
 // limitToNearest completes the query for a KNN clause.
@@ -89,7 +116,7 @@ func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
 	if last := s.last(); last != nil {
 		q.Radius = last.distance
 	}
-	if x.def.fields[c.field].vector.Approximate {
+	if x.def.fields[c.field].vector.Approximate && q.Among == nil {
 		q.Mode, q.Effort = vector.Approximate, effort(c.effort, x.count)
 	}
 	q.Less = func(a, b uint32) bool { return bytes.Compare(n.keys[a], n.keys[b]) < 0 }

@@ -167,11 +167,20 @@ func TestVectorSearchesOpenFewKeysAndTheIndexHasNoCopy(t *testing.T) {
 	for i := range keys {
 		f.index.Update(&f.reader, f.write(i))
 	}
-	assert.Less(t, f.index.Bytes(), keys*(dim/4+200))
+	assert.Less(t, f.index.Bytes(), keys*(dim*5/8+200))
 	for _, query := range []string{"*=>[KNN 1 @v $q AS d]", within(0)} {
 		f.keys.opened = 0
 		assert.Equal(t, []string{"7"}, f.find(t, query, f.keys.all["7"]["v"], func() {}))
 		assert.Less(t, f.keys.opened, keys/4, query)
+	}
+	for i := range keys / 5 {
+		f.keys.all[strconv.Itoa(i)]["n"] = "9"
+		f.index.Update(&f.reader, []byte(strconv.Itoa(i)))
+	}
+	for _, query := range []string{"@n:[9 9]=>[KNN 1 @v $q AS d]", "@n:[9 9] " + within(0)} {
+		f.keys.opened = 0
+		assert.Equal(t, []string{"7"}, f.find(t, query, f.keys.all["7"]["v"], func() {}))
+		assert.Less(t, f.keys.opened, keys/25, query)
 	}
 }
 

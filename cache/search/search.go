@@ -198,9 +198,13 @@ func (s *Search) begin(x *Index) {
 	switch {
 	case s.q.knn != none && s.q.k == 0, s.countsAll():
 	case x.cover(&p, s.q.root, limit):
-		sc.spans = p.spans
+		if sketched != none && p.entries >= minListed {
+			sc.nearest = s.newNearest(sketched, p.spans)
+		} else {
+			sc.spans = p.spans
+		}
 	case sketched != none:
-		sc.nearest = s.newNearest(sketched)
+		sc.nearest = s.newNearest(sketched, nil)
 	default:
 		sc.next = 0
 	}

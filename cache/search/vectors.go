@@ -13,9 +13,9 @@ const (
 	// maxDim is the largest DIM of a vector field.
 	maxDim = 32768
 
-	// maxCopiedDim is the largest vector that is copied from a hash. Sketches rule out few vectors of that size, and
-	// looking up a key costs much more than computing their distance.
-	maxCopiedDim = 64
+	// maxCopiedDim is the largest vector that is copied from a hash. Such a copy is no larger than its sketches, and
+	// saves looking up the key.
+	maxCopiedDim = 16
 )
 
 // sketched reports whether the field has a vector.Index, which holds at most one vector per document. If the field's

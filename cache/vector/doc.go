@@ -30,14 +30,15 @@
 // Only q·s depends on both the query and the vector. It is a sum of table entries, one for every four signs, and the
 // same table serves all cells of all indexes. A poor center costs time, but does not make an estimate less safe.
 //
-// With [Spec.Detailed], a sketch has a second bit per component, which gives a second estimate of the same kind.
+// With [Spec.Detailed], each vector also has a sketch with four bits per component. It gives a second estimate of the
+// same kind, for the vectors that the first cannot rule out, or that [Query.Among] lists.
 //
 // # The probability of a miss
 //
 // A search skips a vector if its estimate exceeds the limit by a margin of t standard deviations. The estimate has
 // three errors. That of the sketch is a multiple of one coordinate of a random unit vector, with a standard deviation
-// of at most |q-c|·√((D·f² - |r|²)/(D-1)). The other two are sums of uniform rounding errors, in the table and in q·c.
-// All three are sub-Gaussian with their own variance, and the margin adds up their standard deviations. So even if they
+// of at most |q-c|·√((D·f² - |r|²)/(D-1)). The other two are sums of uniform rounding errors, in q·s and in q·c. All
+// three are sub-Gaussian with their own variance, and the margin adds up their standard deviations. So even if they
 // are correlated, their sum exceeds the margin with a probability of at most exp(-t²/2). An [Exact] search has t = 6.6,
 // which gives 3.5e-10 per estimate, and so at most 7e-10 for each vector that belongs in the result. A further margin
 // covers floating-point errors.

@@ -1,6 +1,9 @@
 package vector
 
-import "math"
+import (
+	"math"
+	"unsafe"
+)
 
 // The hot loops are implemented here in Go, and again in assembly. All versions round after every operation and add in
 // the same order, so their results are bit-identical. Throughout this package, a product that is not exact is converted
@@ -41,15 +44,19 @@ type kernels struct {
 	// returns |r|², |r|₁ and scale·center·sign(r).
 	encode func(signs []byte, v []float32, center []int8, scale float32) (squared, absolute, along float32)
 
-	// encodeDetail computes r like encode, and writes the bits of t = sign(r - threshold·sign(r)) to bits. It returns
-	// r·t, scale·center·t and sign(r)·t.
-	encodeDetail func(bits []byte, v []float32, center []int8, scale, threshold float32) (rt, ct, st float32)
+	// encodeDetail computes r like encode, and writes the codes of a detail: gain·r + midLevel, limited to their range
+	// and rounded to even. For the codeword u, it returns r·u, scale·center·u and u·u.
+	encodeDetail func(words []uint16, v []float32, center []int8, scale, gain float32) (ru, cu, uu float32)
+
+	// dotCodes returns the inner product of a, which is within ±queryTop, and as many codes of a detail. It may
+	// prefetch those at next.
+	dotCodes func(a []int16, codes, next *uint16) int32
 
 	// tabulate writes 16 entries for every four components of q: bias + scale·(±q₀ ±q₁ ±q₂ ±q₃), rounded to even. Bit i
 	// of an entry's position negates qᵢ.
 	tabulate func(table []byte, q []float32, scale, bias float32)
 
-	// scan sets e.bounds and e.products for the sketches in b, and returns a mask of those whose bounds are at most
+	// scan sets e.bounds for the sketches in b, and returns a mask of those whose bounds are at most
 	// e.limit. It may prefetch next.
 	scan func(e *estimator, b, next *block) uint32
 }
@@ -58,7 +65,8 @@ type kernels struct {
 const width = 8
 
 var portable = kernels{
-	products, squares, dotBytes, widen, narrow, blend, magnitude, hadamard, mix, encode, encodeDetail, tabulate, scan,
+	products, squares, dotBytes, widen, narrow, blend, magnitude, hadamard, mix, encode, encodeDetail, dotCodes,
+	tabulate, scan,
 }
 
 // kernel holds the fastest loops that this CPU supports.
@@ -174,23 +182,33 @@ func encode(signs []byte, v []float32, center []int8, scale float32) (squared, a
 	return total(&sums[0]), total(&sums[1]), total(&sums[2])
 }
 
-func encodeDetail(bits []byte, v []float32, center []int8, scale, threshold float32) (rt, ct, st float32) {
+func encodeDetail(words []uint16, v []float32, center []int8, scale, gain float32) (ru, cu, uu float32) {
+	const rounder = 1 << 23 // a float32 of this size has no fraction
 	var sums [3][width]float32
-	for i := 0; i < len(v); i += width {
-		var all uint32
-		for j, x := range (*[width]float32)(v[i:]) {
-			c := float32(scale * float32(center[i+j]))
-			r := x - c
-			s := math.Float32bits(r) >> 31
-			t := math.Float32bits(r-flip(threshold, s)) >> 31
-			all |= t << j
-			sums[0][j] += flip(r, t)
-			sums[1][j] += flip(c, t)
-			sums[2][j] += flip(1, s^t)
-		}
-		bits[i/width] = byte(all)
+	clear(words)
+	for i, x := range v {
+		c := float32(scale * float32(center[i]))
+		r := x - c
+		code := float32(min(max(float32(gain*r)+midLevel, 0), topCode)+rounder) - rounder
+		words[i/64*16+i%16] |= uint16(code) << (i / 16 % codesPerWord * 4)
+		u := code - midLevel
+		sums[0][i%width] += float32(r * u)
+		sums[1][i%width] += float32(c * u)
+		sums[2][i%width] += float32(u * u)
 	}
 	return total(&sums[0]), total(&sums[1]), total(&sums[2])
+}
+
+func dotCodes(a []int16, codes, _ *uint16) (sum int32) {
+	words := unsafe.Slice(codes, len(a)/codesPerWord)
+	for i := 0; i < len(a); i += 64 {
+		x := (*[64]int16)(a[i:])
+		for j, word := range (*[16]uint16)(words[i/codesPerWord:]) {
+			w := int32(word)
+			sum += int32(x[j])*(w&15) + int32(x[16+j])*(w>>4&15) + int32(x[32+j])*(w>>8&15) + int32(x[48+j])*(w>>12)
+		}
+	}
+	return sum
 }
 
 func tabulate(table []byte, q []float32, scale, bias float32) {
@@ -221,7 +239,7 @@ func (e *estimator) bound(b *block, sums *[lanes]uint16) (mask uint32) {
 	for lane := range lanes {
 		product := float32(float32(sums[column(lane)])*e.step) + e.base
 		d := (b.offset[lane] + e.offset) - float32(b.factor[lane]*product) - float32(b.spread[lane]*e.margin)
-		if e.bounds[lane], e.products[lane] = d, product; d <= e.limit {
+		if e.bounds[lane] = d; d <= e.limit {
 			mask |= 1 << lane
 		}
 	}

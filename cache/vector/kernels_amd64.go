@@ -8,7 +8,7 @@ func fastest() kernels {
 	}
 	return kernels{
 		productsAVX2, squaresAVX2, dotBytesAVX2, widenAVX2, narrowAVX2, blendAVX2, magnitudeAVX2, hadamardAVX2, mixAVX2,
-		encodeAVX2, encodeDetailAVX2, tabulateAVX2, scanAVX2,
+		encodeAVX2, encodeDetailAVX2, dotCodesAVX2, tabulateAVX2, scanAVX2,
 	}
 }
 
@@ -22,6 +22,7 @@ func magnitudeAVX2(v []float32) float32
 func hadamardAVX2(v []float32, flips []byte, scale float32)
 func mixAVX2(a, b []float32)
 func encodeAVX2(signs []byte, v []float32, center []int8, scale float32) (squared, absolute, along float32)
-func encodeDetailAVX2(bits []byte, v []float32, center []int8, scale, threshold float32) (rt, ct, st float32)
+func encodeDetailAVX2(words []uint16, v []float32, center []int8, scale, gain float32) (ru, cu, uu float32)
+func dotCodesAVX2(a []int16, codes, next *uint16) int32
 func tabulateAVX2(table []byte, q []float32, scale, bias float32)
 func scanAVX2(e *estimator, b, next *block) uint32

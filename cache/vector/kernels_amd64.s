@@ -345,50 +345,106 @@ loop:
 	VZEROUPPER
 	RET
 
+// CODES leaves the codes of eight components in y, and adds their terms to the sums in Y0, Y1 and Y2.
+#define CODES(at, y) \
+	VPMOVSXBD at(DI)(AX*1), Y3     \
+	VCVTDQ2PS Y3, Y3               \
+	VMULPS    Y13, Y3, Y3          \
+	VMOVUPS   (4*at)(SI)(AX*4), Y4 \
+	VSUBPS    Y3, Y4, Y4           \
+	VMULPS    Y12, Y4, Y5          \
+	VADDPS    Y11, Y5, Y5          \
+	VMAXPS    Y10, Y5, Y5          \
+	VMINPS    Y14, Y5, Y5          \
+	VCVTPS2DQ Y5, y                \
+	VCVTDQ2PS y, Y5                \
+	VSUBPS    Y11, Y5, Y5          \
+	VMULPS    Y5, Y4, Y4           \
+	VMULPS    Y5, Y3, Y3           \
+	VMULPS    Y5, Y5, Y5           \
+	VADDPS    Y4, Y0, Y0           \
+	VADDPS    Y3, Y1, Y1           \
+	VADDPS    Y5, Y2, Y2
+
 TEXT ·encodeDetailAVX2(SB), NOSPLIT, $0-92
-	MOVQ         bits_base+0(FP), DX
+	MOVQ         words_base+0(FP), DX
 	MOVQ         v_base+24(FP), SI
 	MOVQ         v_len+32(FP), CX
 	MOVQ         center_base+48(FP), DI
 	VBROADCASTSS scale+72(FP), Y13
-	VBROADCASTSS threshold+76(FP), Y12
-	FILL(0x3f800000, X11, Y11) // 1
-	FILL(0x80000000, X14, Y14)
+	VBROADCASTSS gain+76(FP), Y12
+	FILL(0x40f00000, X11, Y11) // midLevel
+	FILL(0x41700000, X14, Y14) // topCode
+	VPXOR        Y10, Y10, Y10
 	VPXOR        Y0, Y0, Y0
 	VPXOR        Y1, Y1, Y1
 	VPXOR        Y2, Y2, Y2
 	XORL         AX, AX
 
-loop:
-	VPMOVSXBD (DI)(AX*1), Y3
-	VCVTDQ2PS Y3, Y3
-	VMULPS    Y13, Y3, Y3
-	VMOVUPS   (SI)(AX*4), Y4
-	VSUBPS    Y3, Y4, Y4
-	VANDPS    Y14, Y4, Y5 // s
-	VXORPS    Y5, Y12, Y6
-	VSUBPS    Y6, Y4, Y6
-	VMOVMSKPS Y6, BX
-	MOVB      BX, (DX)
-	VANDPS    Y14, Y6, Y6 // t
-	VXORPS    Y6, Y4, Y4
-	VXORPS    Y6, Y3, Y3
-	VXORPS    Y6, Y5, Y5
-	VXORPS    Y11, Y5, Y5
-	VADDPS    Y4, Y0, Y0
-	VADDPS    Y3, Y1, Y1
-	VADDPS    Y5, Y2, Y2
-	INCQ      DX
-	ADDQ      $8, AX
+loop: // shifts 16 codes into the words in Y9, which are complete after every four rounds
+	CODES(0, Y6)
+	CODES(8, Y7)
+	VPACKUSDW Y7, Y6, Y6
+	VPERMQ    $0xd8, Y6, Y6
+	VPSLLW    $12, Y6, Y6
+	VPSRLW    $4, Y9, Y9
+	VPOR      Y6, Y9, Y9
+	ADDQ      $16, AX
+	TESTQ     $63, AX
+	JNE       loop
+	VMOVDQU   Y9, (DX)
+	ADDQ      $32, DX
 	CMPQ      AX, CX
 	JLT       loop
 
 	TOTAL32(X0, Y0)
 	TOTAL32(X1, Y1)
 	TOTAL32(X2, Y2)
-	VMOVSS X0, rt+80(FP)
-	VMOVSS X1, ct+84(FP)
-	VMOVSS X2, st+88(FP)
+	VMOVSS X0, ru+80(FP)
+	VMOVSS X1, cu+84(FP)
+	VMOVSS X2, uu+88(FP)
+	VZEROUPPER
+	RET
+
+// The total fits 32 bits, even at MaxDim.
+TEXT ·dotCodesAVX2(SB), NOSPLIT, $0-44
+	MOVQ  a_base+0(FP), SI
+	MOVQ  a_len+8(FP), CX
+	MOVQ  codes+24(FP), DI
+	MOVQ  next+32(FP), DX
+	FILL(0x000f000f, X9, Y9)
+	VPXOR Y0, Y0, Y0
+
+loop:
+	PREFETCHT0 (DX)
+	VMOVDQU    (DI), Y1
+	VPSRLW     $4, Y1, Y2
+	VPSRLW     $8, Y1, Y3
+	VPSRLW     $12, Y1, Y4
+	VPAND      Y9, Y1, Y1
+	VPAND      Y9, Y2, Y2
+	VPAND      Y9, Y3, Y3
+	VPMADDWD   (SI), Y1, Y1
+	VPMADDWD   32(SI), Y2, Y2
+	VPMADDWD   64(SI), Y3, Y3
+	VPMADDWD   96(SI), Y4, Y4
+	VPADDD     Y2, Y1, Y1
+	VPADDD     Y4, Y3, Y3
+	VPADDD     Y1, Y0, Y0
+	VPADDD     Y3, Y0, Y0
+	ADDQ       $128, SI
+	ADDQ       $32, DI
+	ADDQ       $32, DX
+	SUBQ       $64, CX
+	JGT        loop
+
+	VEXTRACTI128 $1, Y0, X1
+	VPADDD       X1, X0, X0
+	VPSHUFD      $0x4e, X0, X1
+	VPADDD       X1, X0, X0
+	VPSHUFD      $0xb1, X0, X1
+	VPADDD       X1, X0, X0
+	VMOVSS       X0, ret+40(FP)
 	VZEROUPPER
 	RET
 
@@ -462,7 +518,6 @@ loop:
 	VCVTDQ2PS Y2, Y2                            \
 	VMULPS    Y10, Y2, Y2                       \
 	VADDPS    Y11, Y2, Y2                       \
-	VMOVUPS   Y2, (estimator_products+32*i)(R8) \
 	VMULPS    (block_factor+32*i)(BX), Y2, Y2   \
 	VADDPS    (block_offset+32*i)(BX), Y12, Y3  \
 	VSUBPS    Y2, Y3, Y3                        \

@@ -5,10 +5,15 @@ import (
 	"hash/crc32"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 )
+
+func (e *estimator) refineLane(details detail, lane int) float32 {
+	return e.refine(new(e.suspect(details, lane)), details)
+}
 
 // observe returns a checksum of the centers, sketches, bounds and distances in an index.
 func observe(spec Spec, count uint32) uint32 {
@@ -37,7 +42,7 @@ func observe(spec Spec, count uint32) uint32 {
 					}
 					_ = binary.Write(sum, binary.LittleEndian, []uint32{mask, b.ids[lane], math.Float32bits(bound)})
 					if l.detailed {
-						_ = binary.Write(sum, binary.LittleEndian, e.refine(e.suspect(l.details[i], lane)))
+						_ = binary.Write(sum, binary.LittleEndian, e.refineLane(l.details[i], lane))
 					}
 				}
 			}
@@ -55,13 +60,20 @@ func TestAllProcessorsComputeTheSameBits(t *testing.T) {
 	}{
 		{Spec{Dim: 1, Metric: L2}, 40, 0xc88b0539},
 		{Spec{Dim: 23, Metric: IP}, 600, 0x6a0f6494},
-		{Spec{Dim: 70, Metric: Cosine, Detailed: true}, 600, 0x099273a5},
-		{Spec{Dim: 384, Metric: L2, Detailed: true}, 40, 0x2ae48e59},
+		{Spec{Dim: 70, Metric: Cosine, Detailed: true}, 600, 0x14f4398d},
+		{Spec{Dim: 384, Metric: L2, Detailed: true}, 40, 0x0ccd180d},
 		{Spec{Dim: 2100, Metric: Cosine}, 20, 0x73721c48},
 	} {
 		for _, kernel = range []kernels{portable, fastest()} {
 			assert.Equal(t, c.want, observe(c.spec, c.count), "%+v", c.spec)
 		}
+	}
+}
+
+func TestTheLargestProductOfCodesDoesNotOverflow(t *testing.T) {
+	a, words := slices.Repeat([]int16{-queryTop}, MaxDim), slices.Repeat([]uint16{math.MaxUint16}, MaxDim/codesPerWord)
+	for _, k := range []kernels{portable, fastest()} {
+		assert.Equal(t, int64(-MaxDim*queryTop*topCode), int64(k.dotCodes(a, &words[0], &words[0])))
 	}
 }
 

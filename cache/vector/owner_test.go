@@ -113,6 +113,17 @@ func (o *owner) check(t *testing.T) {
 	}
 }
 
+// among returns a Query.Among that lists the multiples of step below end, a few at a time, and some of them twice.
+func among(step, end uint32) func(dst []uint32) []uint32 {
+	var next uint32
+	return func(dst []uint32) []uint32 {
+		for ; next < end && len(dst) < 40; next += step {
+			dst = append(dst, next)
+		}
+		return append(dst, dst[:len(dst)/8]...)
+	}
+}
+
 // recalled returns the number of matches in got that are as near as the last in want, so that ties do no harm.
 func recalled(want, got []Match) (n int) {
 	for _, m := range got {

@@ -45,6 +45,11 @@ type Query struct {
 	// enough. If it is nil, all are accepted.
 	Accept func(id uint32) bool
 
+	// Among, if not nil, spares the search a scan of all sketches when Accept admits few vectors. Each call appends some
+	// ids to dst, or none at the end. Together they must include all that may match, and may include others and
+	// repetitions. The index must be [Spec.Detailed].
+	Among func(dst []uint32) []uint32
+
 	// Less breaks ties between vectors at equal distance. If it is nil, they are ordered by id.
 	Less func(a, b uint32) bool
 }

@@ -34,6 +34,9 @@ type Search struct {
 	visits, fruitful int32
 	tested, accepted int // calls of Query.Accept
 
+	listed  []uint32    // the last result of Query.Among
+	entered []cellTerms // by cell number, for the listed vectors
+
 	suspects   []suspect
 	candidates candidates
 	comparing  bool     // candidates is a heap, and is emptied before anything else happens
@@ -53,12 +56,13 @@ const (
 	finished stage = iota
 	starting
 	scanning
+	listing
 	sweeping
 )
 
 type queuedBlock struct {
 	block   *block
-	details *detail // nil if there are none
+	details detail // zero if there are none
 	rankedCell
 }
 
@@ -67,6 +71,8 @@ const (
 	stepBytes  = 128 << 10 // the sketches that one step scans
 	stepTests  = 64        // the candidates that one step considers
 	stepPages  = 1024      // the pages that one step sweeps
+
+	aheadDetailBytes = 2 << 10 // how far ahead details are prefetched
 
 	// A search collects candidates before it compares them. With many, it measures fewer and in fuller batches, because
 	// it starts with the most promising. But meanwhile it scans with an outdated limit, and cannot decide to stop.
@@ -91,6 +97,8 @@ func (s *Search) Start(x *Index, q Query) {
 func (s *Search) release() {
 	clear(s.ranking.cells)
 	clear(s.queue)
+	clear(s.entered)
+	s.entered = s.entered[:0]
 	s.dropCandidates()
 	s.index, s.query, s.stage, s.cell = nil, Query{}, finished, nil
 	s.ranking.cells, s.queue, s.at = s.ranking.cells[:0], s.queue[:0], 0
@@ -118,6 +126,8 @@ func (s *Search) Step() (work int) {
 		return s.begin()
 	case s.stage == scanning:
 		return s.scan()
+	case s.stage == listing:
+		return s.list()
 	case s.stage == sweeping:
 		return s.sweep()
 	}
@@ -136,6 +146,10 @@ func (s *Search) begin() (work int) {
 		return x.sketchWork()
 	}
 	s.plain, s.stage = false, scanning
+	if s.query.Among != nil {
+		s.stage = listing
+		return x.sketchWork()
+	}
 	s.selective = s.query.Mode == Approximate && x.hasGuests && x.unhosted == 0 && x.backlog == nil &&
 		s.pays(float64(s.query.patience()))
 	return x.sketchWork() + s.ranking.rank(x.all, &e.query, x.spec.Metric)
@@ -184,12 +198,8 @@ func (s *Search) scanBlock(q *queuedBlock, next *block) {
 	for mask := kernel.scan(e, q.block, next); mask != 0; mask &= mask - 1 {
 		lane := bits.TrailingZeros32(mask)
 		c := candidate{id: q.block.ids[lane], bound: e.bounds[lane], visit: s.visits}
-		if q.details != nil {
-			suspect := e.suspect(q.details, lane)
-			if e.limit < Anywhere {
-				prefetch.Slice(suspect.detail.bytes(s.index.dim))
-			}
-			s.suspects = append(s.suspects, suspect)
+		if q.details.codes != nil {
+			s.suspects = append(s.suspects, e.suspect(q.details, lane))
 			c.suspect = int32(len(s.suspects))
 		}
 		s.candidates = append(s.candidates, c)
@@ -270,18 +280,32 @@ func (s *Search) beginComparing() (work int) {
 // refineAll drops the candidates that their details rule out. Once there is a limit, most need refining anyway, and
 // passing them through the heap would cost more than that.
 func (s *Search) refineAll() (work int) {
-	kept := s.candidates[:0]
-	for _, c := range s.candidates {
+	if len(s.suspects) == 0 {
+		return 0
+	}
+	dim, all, kept := s.index.dim, s.candidates, s.candidates[:0]
+	ahead := min(aheadDetailBytes/detailBytes(dim)+1, len(all))
+	for _, c := range all[:ahead] {
 		if c.suspect != 0 {
-			c.bound, c.suspect = s.estimator.refine(s.suspects[c.suspect-1]), 0
+			prefetch.Slice(s.suspects[c.suspect-1].words(dim))
+		}
+	}
+	for i, c := range all {
+		if c.suspect != 0 && c.bound <= s.found.limit {
+			next := max(all[min(i+ahead, len(all)-1)].suspect, 1)
+			c.bound, c.suspect = s.estimator.refine(&s.suspects[c.suspect-1], s.suspects[next-1].detail), 0
+			work += s.refineWork()
 		}
 		if c.bound <= s.found.limit {
 			kept = append(kept, c)
 		}
 	}
-	s.candidates = kept
-	return len(s.suspects) * (20 + s.index.dim/12)
+	clear(s.suspects)
+	s.suspects, s.candidates = s.suspects[:0], kept
+	return work
 }
+
+func (s *Search) refineWork() int { return 20 + s.index.dim/12 }
 
 // compare measures the most promising candidates.
 func (s *Search) compare() (work int) {
@@ -306,6 +330,8 @@ func (s *Search) compare() (work int) {
 	}
 	if !s.promising() {
 		s.dropCandidates()
+	} else if len(s.suspects) > 0 && s.found.limit < Anywhere {
+		work += s.beginComparing()
 	}
 	return work
 }
@@ -313,12 +339,13 @@ func (s *Search) compare() (work int) {
 // refine improves the bound of the most promising candidate.
 func (s *Search) refine() (work int) {
 	c := s.candidates[0]
-	if c.bound, c.suspect = s.estimator.refine(s.suspects[c.suspect-1]), 0; c.bound <= s.found.limit {
+	suspect := &s.suspects[c.suspect-1]
+	if c.bound, c.suspect = s.estimator.refine(suspect, suspect.detail), 0; c.bound <= s.found.limit {
 		s.candidates.replace(c)
 	} else {
 		s.candidates.pop()
 	}
-	return s.index.dim / 12
+	return s.refineWork()
 }
 
 func (s *Search) dropCandidates() {

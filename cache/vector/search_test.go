@@ -40,7 +40,9 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 					if near := o.truth(q); k == All && len(near) > 0 {
 						q.Radius = near[len(near)-1].Distance
 					}
-					q.K = k
+					if q.K = k; o.spec.Detailed && r.IntN(2) == 0 {
+						q.Among = among(divisor, 1600)
+					}
 					require.Equal(t, o.truth(q), o.find(q), "%s, %s, %d dimensions, K %d", shape.name, m, dim, k)
 				}
 			}
@@ -65,8 +67,11 @@ func TestASearchFindsEachLastingVectorOnceWhileOthersChange(t *testing.T) {
 		o.restore(uint32(id), gaussian(r, 8))
 	}
 	o.ids.clock = 1<<32 - 100
-	for round := range 4 {
+	for round := range 6 {
 		q := Query{Vector: gaussian(r, 8), K: All, Radius: 20, Mode: Exact}
+		if round%3 == 1 {
+			q.Among = among(1, all)
+		}
 		s := o.start(q)
 		for ; !s.Done(); s.Step() {
 			for range 6 {
@@ -150,7 +155,7 @@ func TestDetailsSpareMostDistances(t *testing.T) {
 		}
 		measured[i] = o.measured
 	}
-	assert.Less(t, measured[1], measured[0]/2)
+	assert.Less(t, measured[1], measured[0]/8)
 }
 
 func TestASelectiveSearchKeepsItsRecallAndSkipsMostCells(t *testing.T) {

@@ -73,14 +73,14 @@ type list struct {
 	blocks   []*block
 	count    int
 	detailed bool
-	details  []*detail // the first detail of each block, if the list is detailed
+	details  []detail // the first detail of each block, if the list is detailed
 }
 
 func (l *list) at(slot int) (b *block, lane int) { return l.blocks[slot/lanes], slot % lanes }
 
 func (l *list) id(slot int) uint32 { return l.blocks[slot/lanes].ids[slot%lanes] }
 
-func (l *list) detail(slot, dim int) *detail { return l.details[slot/lanes].at(slot%lanes, dim) }
+func (l *list) detail(slot, dim int) detail { return l.details[slot/lanes].at(slot%lanes, dim) }
 
 // add appends the sketch of p, relative to the center of c.
 func (l *list) add(id uint32, p *point, c *cell, m Metric) (slot int) {
@@ -95,7 +95,7 @@ func (l *list) add(id uint32, p *point, c *cell, m Metric) (slot int) {
 	signs := codeword{float64(rr), float64(dim), float64(rs), float64(cs)}
 	b.offset[lane], b.factor[lane], b.spread[lane] = signs.terms(p, c, m)
 	if b.ids[lane] = id; l.detailed {
-		l.detail(l.count, dim).write(p, c, m, signs)
+		l.detail(l.count, dim).write(p, c, m, signs.residual)
 	}
 	l.count++
 	return l.count - 1
@@ -114,7 +114,7 @@ func (l *list) remove(slot, dim int) {
 		to.offset[lane], to.factor[lane] = from.offset[last], from.factor[last]
 		to.spread[lane], to.ids[lane] = from.spread[last], from.ids[last]
 		if l.detailed {
-			copy(l.detail(slot, dim).bytes(dim), l.detail(l.count, dim).bytes(dim))
+			l.detail(slot, dim).set(l.detail(l.count, dim), dim)
 		}
 	}
 	from.offset[last] = unused
@@ -135,8 +135,10 @@ type estimator struct {
 	margin float32 // deviations·|q-c|
 	limit  float32
 
-	// The results of a scan: for each lane, the least distance, and the largest q·s.
-	bounds, products [lanes]float32
+	bounds [lanes]float32 // the result of a scan: the least distance for each lane
+
+	// With the result of dotCodes for a detail's codeword u, q·u is at most query.scale·(sum + detailBase).
+	detailBase float64
 
 	query      point
 	vector     []float32 // a copy of the vector from which query and table were computed
@@ -151,6 +153,7 @@ func (e *estimator) prepare(v []float32, deviations float64) {
 	e.vector, e.deviations = append(e.vector[:0], v...), deviations
 	e.query.set(v)
 	e.query.quantize(queryTop)
+	e.prepareDetails()
 
 	q, reach := e.query.rotated, float32(tiny)
 	for i := 0; i < len(q); i += 4 {

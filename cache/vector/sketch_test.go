@@ -22,7 +22,7 @@ func (o *owner) overestimates(v []float32, deviations float64) (n int) {
 				lane := bits.TrailingZeros32(mask)
 				bound := e.bounds[lane]
 				if o.spec.Detailed {
-					bound = e.refine(e.suspect(c.lists[resident].details[i], lane))
+					bound = e.refineLane(c.lists[resident].details[i], lane)
 				}
 				if bound > origin.Distance(o.vectors[b.ids[lane]]) {
 					n++

@@ -21,8 +21,8 @@ type Spec struct {
 	Metric      Metric
 	Approximate bool // the index spends memory and time to speed up approximate searches
 
-	// Detailed doubles the size of the sketches, so that a search measures about a third as many vectors. That pays if
-	// the vectors are large, or slow to reach.
+	// Detailed adds four bits per component, so that a search measures few vectors besides its matches. That pays if the
+	// vectors are large, or slow to reach.
 	Detailed bool
 }
 
