@@ -1,12 +1,16 @@
 package cache
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/cache/vector"
 )
 
 const wideIndex = "FT.CREATE i SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 80 DISTANCE_METRIC COSINE"
@@ -47,6 +51,20 @@ func TestVectorsAreReadFromCompressedHashes(t *testing.T) {
 	for ic.all.TidyIndexes() {
 	}
 	for i := 0; i < testRows; i += 50 {
+		assert.True(t, ic.findsItself(i), i)
+	}
+}
+
+func TestWideVectorsAreFoundInJSON(t *testing.T) {
+	const count = 600 // enough for a cell to split
+	ic := newIndexClient(t, 1)
+	ic.line(strings.Replace(wideIndex, "SCHEMA v", "ON JSON SCHEMA $ AS v", 1))
+	for i := range count {
+		v := make([]float32, 80)
+		vector.Float32.Decode(v, []byte(wideVector(i)))
+		ic.must("JSON.SET", rowKey(i), "$", strings.ReplaceAll(fmt.Sprint(v), " ", ","))
+	}
+	for i := 0; i < count; i += 50 {
 		assert.True(t, ic.findsItself(i), i)
 	}
 }

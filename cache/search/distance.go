@@ -33,6 +33,9 @@ func (s *Search) measure(c *vectorClause, doc uint32) (distance float32, found b
 	f, rec := &x.def.fields[c.field], x.document(doc).record
 	data, _ := nthField(rec.fields(), c.field)
 	s.left -= visitWork + len(data)/8
+	if len(data) > 0 && f.short() {
+		return c.origin.Distance(x.short[c.field].at(doc, f.vector.Dim)), true
+	}
 	r.components = slices.Grow(r.components[:0], f.vector.Dim)[:f.vector.Dim]
 	if len(data) > 0 && !f.copied() {
 		s.left -= lookupWork + f.vector.Dim/2

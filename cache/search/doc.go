@@ -50,7 +50,9 @@
 // candidates from the most selective part that every match must satisfy. If there is none, all documents are
 // candidates. Then it tests the whole query on the record of each candidate, so extra candidates only cost time. A KNN
 // query or a VECTOR_RANGE without a selective filter takes its candidates from the sketches of package vector. The
-// exact distances of those candidates come from the hashes, so the index needs no copy of a large vector.
+// exact distances of those candidates come from the hashes, so the index needs no copy of a large vector. If a filter
+// is selective, the sketches of its candidates decide which hashes are read. Short vectors are copied and scanned
+// instead; see short.go.
 //
 // Another tree holds the time at which each record becomes stale because the key or a field expires. A search first
 // updates those documents, so it never depends on the expiration cycle.

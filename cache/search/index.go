@@ -30,6 +30,7 @@ type Index struct {
 	timers   tree            // documents by document.timer
 	postings []tree          // by field
 	vectors  []*vector.Index // by field; nil unless field.sketched
+	short    []shortVectors  // by field; nil unless some field is short
 
 	length      int // total length of all documents; see Definition.length
 	recordBytes int
@@ -67,6 +68,8 @@ func NewIndex(d *Definition) *Index {
 	for i := range d.fields {
 		if f := &d.fields[i]; f.sketched() {
 			x.vectors[i] = f.newSketches()
+		} else if f.short() && x.short == nil {
+			x.short = make([]shortVectors, len(d.fields))
 		}
 	}
 	return x
@@ -83,6 +86,7 @@ func (x *Index) Bytes() int {
 			n += v.Bytes()
 		}
 	}
+	n += x.shortBytes()
 	if x.recent != nil {
 		n += int(unsafe.Sizeof(*x.recent))
 	}
@@ -96,7 +100,7 @@ func (x *Index) Share(key []byte, hash uint64) int {
 	if !ok {
 		return 0
 	}
-	fixed := x.keys.bytes + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
+	fixed := x.keys.bytes + x.shortBytes() + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
 	varying := x.recordBytes
 	for i, v := range x.vectors {
 		varying += x.postings[i].bytes
@@ -188,6 +192,9 @@ func (x *Index) remove(r *Reader, doc uint32) (work int) {
 		x.end--
 	}
 	x.pages = slices.Delete(x.pages, int(x.end+pageDocs-1)/pageDocs, len(x.pages))
+	for i := range x.short {
+		x.short[i].truncate(len(x.pages))
+	}
 	if len(x.pages) <= cap(x.pages)/4 {
 		x.pages, x.used = slices.Clone(x.pages), slices.Clone(x.used[:(x.end+63)/64])
 		x.unaltered = slices.Clone(x.unaltered[:min(len(x.unaltered), len(x.used))])
@@ -249,6 +256,7 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 		x.recordBytes += cap(d.record) - cap(old)
 		work += x.replaceVectors(r, doc, old)
 	}
+	x.copyShortVectors(r, doc)
 	if d.timer != timer && d.timer != 0 {
 		x.timers.delete(entryOf(uint64(d.timer), doc))
 	}

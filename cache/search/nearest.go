@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"duva/cache/internal/prefetch"
 	"duva/cache/vector"
@@ -38,22 +39,23 @@ func (x *Index) treeLimit(c *vectorClause) int {
 // minListed is the number of candidates from the trees at which it pays to consult their sketches.
 const minListed = 4
 
-// sketchedClause returns a vector clause whose sketches can supply all candidates of the query, or none.
-func (q *request) sketchedClause() int {
-	if q.knn != none && q.def.fields[q.vectors[q.knn].field].sketched() {
+// leadingClause returns a vector clause that every result of the query satisfies, on a field of the given kind, or
+// none.
+func (q *request) leadingClause(kind func(*field) bool) int {
+	if q.knn != none && kind(&q.def.fields[q.vectors[q.knn].field]) {
 		return q.knn
 	}
-	return q.requiredRange(q.root)
+	return q.requiredRange(q.root, kind)
 }
 
-// requiredRange returns the clause of a sketched VECTOR_RANGE that every match of n satisfies, or none.
-func (q *request) requiredRange(n *node) int {
+// requiredRange is like leadingClause, for a VECTOR_RANGE that every match of n satisfies.
+func (q *request) requiredRange(n *node, kind func(*field) bool) int {
 	switch {
-	case n.op == opNear && q.def.fields[q.vectors[n.clause].field].sketched():
+	case n.op == opNear && kind(&q.def.fields[q.vectors[n.clause].field]):
 		return n.clause
 	case n.op == opAnd, n.op == opWeight:
 		for _, operand := range n.operands {
-			if clause := q.requiredRange(operand); clause != none {
+			if clause := q.requiredRange(operand, kind); clause != none {
 				return clause
 			}
 		}
@@ -76,6 +78,7 @@ func (s *Search) newNearest(clause int, spans []span) *nearest {
 		s.limitToNearest(n, &q)
 	} else {
 		q.Measure = func(docs []uint32, distances []float32) {
+			s.scan.index.prefetchRecords(docs)
 			s.expect(n, docs)
 			for i, doc := range docs {
 				s.visit(doc)
@@ -120,17 +123,28 @@ func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
 		q.Mode, q.Effort = vector.Approximate, effort(c.effort, x.count)
 	}
 	q.Less = func(a, b uint32) bool { return bytes.Compare(n.keys[a], n.keys[b]) < 0 }
-	if s.q.root.op != opAll || s.readable != nil {
-		q.Accept = func(doc uint32) bool {
-			_, ok := s.accepts(doc)
-			return ok
-		}
+	accept := func(doc uint32) bool {
+		_, ok := s.accepts(doc)
+		return ok
+	}
+	// An approximate search adapts to the share of documents that it accepts. Otherwise they are tested in batches, so
+	// that the cache misses overlap.
+	filtered := s.q.root.op != opAll || s.readable != nil
+	if filtered && q.Mode == vector.Approximate {
+		q.Accept, filtered = accept, false
 	}
 	q.Measure = func(docs []uint32, distances []float32) {
-		s.expect(n, docs)
+		x.prefetchRecords(docs)
+		accepted := append(make([]uint32, 0, vector.Batch), docs...)
+		if filtered {
+			accepted = slices.DeleteFunc(accepted, func(doc uint32) bool { return !accept(doc) })
+		}
+		s.expect(n, accepted)
 		for i, doc := range docs {
-			d, ok := s.distance(n.clause, doc)
-			if distances[i] = excluded; ok && d <= n.search.Limit() {
+			if distances[i] = excluded; !slices.Contains(accepted, doc) {
+				continue
+			}
+			if d, ok := s.distance(n.clause, doc); ok && d <= n.search.Limit() {
 				distances[i], n.keys[doc] = d, x.key(doc)
 			}
 		}
@@ -143,15 +157,18 @@ func effort(efRuntime, documents int) int {
 	return min(max(efRuntime, 10), 1<<20) * max(15, documents/7000)
 }
 
-// expect prefetches what is needed to measure the distances of docs.
-func (s *Search) expect(n *nearest, docs []uint32) {
-	x := s.scan.index
+func (x *Index) prefetchRecords(docs []uint32) {
 	for _, doc := range docs {
 		prefetch.Value(x.document(doc))
 	}
 	for _, doc := range docs {
 		prefetch.Value(&x.document(doc).record[0])
 	}
+}
+
+// expect prefetches the hashes of docs, if their distances are measured there.
+func (s *Search) expect(n *nearest, docs []uint32) {
+	x := s.scan.index
 	if x.def.fields[s.q.vectors[n.clause].field].copied() {
 		return
 	}

@@ -140,7 +140,7 @@ func keysOf(hits []hit) (keys []string) {
 func TestVectorSearchesEqualAScanWhileVectorsMove(t *testing.T) {
 	const keys = 700
 	for typ := vector.Float32; typ <= vector.Uint8; typ++ {
-		spec := vector.Spec{Type: typ, Dim: maxCopiedDim + 1 - int(typ/vector.Uint8), Metric: vector.Metric(typ % 3)}
+		spec := vector.Spec{Type: typ, Dim: maxShortDim + 1 - int(typ/vector.Uint8), Metric: vector.Metric(typ % 3)}
 		f := newVectorFixture(t, spec)
 		for i := range keys {
 			f.index.Backfill(&f.reader, f.write(i))
@@ -182,6 +182,26 @@ func TestVectorSearchesOpenFewKeysAndTheIndexHasNoCopy(t *testing.T) {
 		assert.Equal(t, []string{"7"}, f.find(t, query, f.keys.all["7"]["v"], func() {}))
 		assert.Less(t, f.keys.opened, keys/25, query)
 	}
+}
+
+func TestShortVectorsAreMeasuredWithoutTheirHashesAndFreedWithThem(t *testing.T) {
+	const keys = 500
+	f := newVectorFixture(t, vector.Spec{Dim: maxShortDim, Metric: vector.L2})
+	for i := range keys {
+		f.index.Update(&f.reader, f.write(i))
+	}
+	full := f.index.Bytes()
+	assert.InDelta(t, keys*4*maxShortDim, f.index.shortBytes(), keys*8)
+	for i := range keys - 1 {
+		f.keys.opened = 0
+		if key := strconv.Itoa(i); i%50 == 0 {
+			assert.Equal(t, []string{key}, f.find(t, "*=>[KNN 1 @v $q AS d]", f.keys.all[key]["v"], func() {}))
+			assert.LessOrEqual(t, f.keys.opened, 1)
+		}
+		delete(f.keys.all, strconv.Itoa(i))
+		f.index.Update(&f.reader, []byte(strconv.Itoa(i)))
+	}
+	assert.Less(t, f.index.Bytes(), full/4)
 }
 
 // A transaction can change a vector and change it back, while the index moves it because of another key.

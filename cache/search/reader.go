@@ -139,11 +139,8 @@ func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error)
 	case len(value) == 0 && f.typ != tagField && f.typ != textField: // client libraries write "" for no value
 		return false, nil
 	case f.typ == vectorField:
-		if *v, err = f.vector.Decode(*v, value); f.copied() {
-			r.data = appendComponents(r.data, *v)
-		} else {
-			r.data = appendChecksum(r.data, value)
-		}
+		*v, err = f.vector.Decode(*v, value)
+		r.data = f.appendVector(r.data, *v, value)
 		return true, err
 	}
 	err = r.add(f, value)
@@ -233,9 +230,9 @@ func (r *Reader) addMatches(f *field, matches []jsondoc.Match, v *[]float32) (pr
 		switch {
 		case value.Kind() == jsondoc.Null:
 			continue
-		case f.sketched():
+		case f.single():
 			err = r.readJSONVector(f, value, v)
-			r.data = appendComponents(r.data, *v)
+			r.data = f.appendVector(r.data, *v, nil)
 			return len(*v) > 0, err
 		case f.typ == vectorField:
 			err = r.addJSONVector(f, value, v)

@@ -10,7 +10,7 @@ import "encoding/binary"
 //	NUMERIC   for each number: its numberKey, in 8 bytes
 //	GEO       for each point: its geohash score, in 8 bytes
 //	TEXT      for each string: the output of appendWords, passed through appendChinese in a Chinese index
-//	VECTOR    the components of all vectors as float32 if field.copied, else the output of appendChecksum
+//	VECTOR    the components of all vectors as float32 if field.copied, else the output of field.appendVector
 //
 // Lengths are varints. The record of a key that could not be indexed ends after the key.
 type record []byte

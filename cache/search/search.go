@@ -39,6 +39,7 @@ type scan struct {
 	nearest *nearest
 	spans   []span
 	next    uint32
+	short   int // the clause for advanceShort, or none
 
 	probes  []probe // one per vector clause
 	matched bitset
@@ -189,9 +190,11 @@ func (s *Search) begin(x *Index) {
 	if last := s.last(); last != nil {
 		sc.bound, sc.bounded = *last, true
 	}
-	limit, sketched := x.count, s.q.sketchedClause()
-	if sketched != none {
+	limit, sketched := x.count, s.q.leadingClause((*field).sketched)
+	if sc.short = s.q.leadingClause((*field).short); sketched != none {
 		limit = x.treeLimit(s.q.vectors[sketched])
+	} else if sc.short != none {
+		limit = x.count / 4
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
@@ -262,6 +265,8 @@ func (s *Search) advance() (done bool) {
 		s.advanceNearest()
 	case len(sc.spans) > 0:
 		s.advanceSpan(&sc.spans[0])
+	case sc.next < sc.index.end && sc.short != none:
+		s.advanceShort(sc.short)
 	case sc.next < sc.index.end:
 		s.visit(sc.next)
 		sc.next++

@@ -9,21 +9,31 @@ import (
 	"duva/cache/vector"
 )
 
-const (
-	// maxDim is the largest DIM of a vector field.
-	maxDim = 32768
+// maxDim is the largest DIM of a vector field.
+const maxDim = 32768
 
-	// maxCopiedDim is the largest vector that is copied from a hash. Such a copy is no larger than its sketches, and
-	// saves looking up the key.
-	maxCopiedDim = 16
-)
+// single reports whether the field has at most one vector per document. If its path can match several, a search
+// compares all of them.
+func (f *field) single() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
 
-// sketched reports whether the field has a vector.Index, which holds at most one vector per document. If the field's
-// path can match several, a search compares all of them.
-func (f *field) sketched() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
+// sketched reports whether the field has a vector.Index.
+func (f *field) sketched() bool { return f.single() && !f.short() }
 
-// copied reports whether records hold a copy of the field's vectors. Otherwise the hash has the only one.
-func (f *field) copied() bool { return f.path != nil || f.vector.Dim <= maxCopiedDim }
+// copied reports whether records hold a copy of the field's vectors, as JSON has them only as text.
+func (f *field) copied() bool { return f.path != nil && !f.short() }
+
+// appendVector appends what a record holds of the only vector of a field. blob is its encoding in a hash.
+func (f *field) appendVector(dst []byte, v []float32, blob []byte) []byte {
+	switch {
+	case len(v) == 0:
+		return dst
+	case f.short():
+		return append(dst, 1)
+	case f.copied():
+		return appendComponents(dst, v)
+	}
+	return appendChecksum(dst, blob)
+}
 
 func (f *field) newSketches() *vector.Index {
 	spec := f.vector
@@ -40,7 +50,7 @@ func appendComponents(dst []byte, v []float32) []byte {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// appendChecksum appends what a record holds of a vector that is not copied. With it, a write to another field of the
+// appendChecksum appends what a record holds of a long vector in a hash. With it, a write to another field of the
 // hash leaves the sketches alone. It has 64 bits, and is computed in hardware.
 func appendChecksum(dst, blob []byte) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, crc32.ChecksumIEEE(blob))

@@ -1,5 +1,7 @@
 package vector
 
+import "duva/cache/internal/prefetch"
+
 // cellTerms holds what estimator.enter has computed for a cell.
 type cellTerms struct {
 	cell           *cell
@@ -10,6 +12,11 @@ type cellTerms struct {
 func (s *Search) list() (work int) {
 	x := s.index
 	s.listed = s.query.Among(s.listed[:0])
+	for _, id := range s.listed {
+		if x.Has(id) {
+			prefetch.Value(x.ids.places(id))
+		}
+	}
 	for _, id := range s.listed {
 		if !x.Has(id) || len(x.all) == 0 { // without cells, the index has been emptied, and all vectors are new
 			continue

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"unsafe"
+
+	"duva/cache/internal/prefetch"
 )
 
 // role is the part that a vector plays in a cell.
@@ -75,6 +77,22 @@ func (x *Index) close(c *cell) { c.closed, x.draining = true, append(x.draining,
 func (x *Index) discard(c *cell) {
 	x.cells[c.number] = nil
 	x.all = slices.DeleteFunc(x.all, func(other *cell) bool { return other == c })
+}
+
+// prefetchCells starts to load the cells of a small index. A search reads few sketches in each, so it would otherwise
+// spend much of its time waiting for them, one after another.
+func (x *Index) prefetchCells() {
+	if len(x.all) >= minHosts {
+		return
+	}
+	for _, c := range x.all {
+		prefetch.Value(c)
+	}
+	for _, c := range x.all {
+		prefetch.Value(&c.center[0])
+		prefetch.Slice(c.lists[resident].blocks)
+		prefetch.Slice(c.lists[resident].details)
+	}
 }
 
 // dissolveIfSparse closes c if it has few residents, unless it is the last open cell.

@@ -142,6 +142,7 @@ func (s *Search) begin() (work int) {
 	if s.query.Mode == Plain || len(x.all) == 0 {
 		return len(s.considered)
 	}
+	x.prefetchCells()
 	if e.prepare(s.query.Vector, s.query.deviations()); e.query.wild {
 		return x.sketchWork()
 	}
