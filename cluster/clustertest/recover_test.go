@@ -200,7 +200,7 @@ func (w *World) leadersValues(t *testing.T) map[string]string {
 func lastingValues(t *testing.T, files ...[]byte) map[string]string {
 	values := map[string]string{}
 	for _, file := range files {
-		in := rdb.NewReader(bytes.NewReader(file), rdb.Options{Containers: true, Modules: cache.LoadsModule})
+		in := rdb.NewReader(bytes.NewReader(file), rdb.Options{Containers: true, Modules: cache.LoadsModule, Maps: cache.MapLoader})
 		for e, err := in.Next(); err != io.EOF; e, err = in.Next() {
 			require.NoError(t, err)
 			if e.Kind == rdb.KindItem && e.Deadline == 0 {
