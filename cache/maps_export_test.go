@@ -50,7 +50,7 @@ func TestACutKeepsTheExactEncodingIfAGraphDoesNotFit(t *testing.T) {
 
 func TestThePartsOfACutTakeTurnsWithTheMemoryForGraphs(t *testing.T) {
 	tc := newTestClient(t)
-	for _, key := range []string{"a", "b", "c", "d"} {
+	for _, key := range []string{"a", "k1"} { // these have different owners
 		tc.addVectors(key, 1000)
 	}
 	memory, skipped := tc.limitExports(roomForOneGraph)

@@ -246,7 +246,7 @@ func TestATransactionKeepsTheReplyToALongDump(t *testing.T) {
 	want := tc.do("DUMP", "large")
 	b := tc.batchOf("DUMP large;ARSET large 0 changed")
 	dump := b.First
-	b.Whole, dump.Divisible = true, true
+	b.Whole, b.Pauses, dump.Divisible = true, true, true
 	for b.First != nil {
 		tc.all.Run(b)
 	}
