@@ -41,8 +41,7 @@ var scripts = map[string]string{
 		CREATE k RETENTION 1d -> Couldn't parse RETENTION; give a whole number of milliseconds
 		ADD k 1 1
 		RANGE k - + AGGREGATION avg 1m -> Couldn't parse AGGREGATION; give an aggregator and a whole number of milliseconds
-		RANGE k - + AGGREGATION mean 5 -> Unknown aggregation type; use min, max, sum, avg, count, first, last, range
-		RANGE k - + AGGREGATION mean 5 -> twa, countnan or countall .`,
+		RANGE k - + AGGREGATION mean 5 -> Unknown aggregation type`,
 	"IGNORE": `
 		ADD k 10 5 DUPLICATE_POLICY LAST IGNORE 10 0.5
 		MADD k 20 5.5 k 21 5 k 22 6 k 15 6 k 23 nan -> *5 :10 :21 :22 :15 :23 .`,

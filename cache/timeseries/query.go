@@ -124,8 +124,7 @@ func parseAggregation(args [][]byte) (list []Aggregator, duration int64, fault s
 		case len(name) == 0:
 			return nil, 0, "ERR TSDB: Empty aggregation type in list"
 		case !ok:
-			return nil, 0, "ERR TSDB: Unknown aggregation type; use min, max, sum, avg, count, first, last, range, " +
-				"std.p, std.s, var.p, var.s, twa, countnan or countall"
+			return nil, 0, "ERR TSDB: Unknown aggregation type" // programs compare the whole text
 		case len(list) == maxAggregators:
 			return nil, 0, "ERR TSDB: Too many aggregation types; at most 16 are allowed"
 		}
