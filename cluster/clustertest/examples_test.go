@@ -74,7 +74,7 @@ var exampleValues = map[string][]string{
 	"cuckoo": {"CF.ADD KEY 1"}, "cms": {"CMS.INITBYDIM KEY 9 2", "CMS.INCRBY KEY 1 5"},
 	"topk": {"TOPK.RESERVE KEY 2", "TOPK.ADD KEY 1"}, "tdigest": {"TDIGEST.CREATE KEY", "TDIGEST.ADD KEY 1 2"},
 	"timeseries": {"TS.ADD KEY 1 5 LABELS a b"}, "vectorset": {"VADD KEY VALUES 2 1 2 1"}, "array": {"ARSET KEY 1 5"},
-	"stream":     {"XADD KEY 1 a b", "XGROUP CREATE KEY 1 0", "XREADGROUP GROUP 1 1 STREAMS KEY >", "XADD KEY 2 a b"},
+	"stream": {"XADD KEY 1 a b", "XGROUP CREATE KEY 1 0", "XREADGROUP GROUP 1 1 STREAMS KEY >", "XADD KEY 2 a b"},
 }
 
 var (
