@@ -34,8 +34,8 @@ var scanRefused = rule{id: "script-scan-refused", severity: Warning, rest: 10 * 
 		}
 	}}
 
-var policySkipped = rule{id: "compaction-policy-skipped", severity: Warning, rest: 24 * time.Hour,
-	when: "in the last day, a sharded cluster created a time series without the rules of ts-compaction-policy",
+var policySkipped = rule{id: "compaction-policy-skipped", severity: Warning, rest: 10 * time.Minute,
+	when: "in the last 10 minutes, a sharded cluster created a time series without the rules of ts-compaction-policy",
 	advice: "Put a hash tag in the name of each new series, as in {temp}, so that its destinations share its slot. " +
 		"Add rules to existing series with TS.CREATERULE.",
 	find: func(f *Facts, found func(string, string)) {
