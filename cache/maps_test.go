@@ -98,7 +98,7 @@ func TestCutsHaveMapsAsTheyWereInEitherForm(t *testing.T) {
 	for forRedis, first := range map[bool]string{false: "ARSEEK large 2", true: "ARSET large 2 7"} {
 		tc := newArrayClient(t)
 		tc.keys.restless()
-		want, cut := tc.state(), tc.all.Cut()
+		want, cut := newArrayClient(t).state(), tc.all.Cut() // state cuts too, and would leave the array with a history
 		if forRedis {
 			cut.ForRedis()
 		}

@@ -22,7 +22,11 @@ func onSeveralActors(t *testing.T, f func(t *testing.T, w *nodetest.World)) {
 	nodetest.Run(t, o, f)
 }
 
-// Each client feeds a rule of its own in another way, so nearly all destinations are on another actor than their source.
+// sumOf names the destination of the series raw0, raw1 and so on. With the same number in both names, the two keys would
+// always share a shard actor, because their checksum is linear.
+func sumOf(i int) string { return "sum" + strconv.Itoa(10+i*i) }
+
+// Each client feeds a rule of its own in another way, and most destinations are on another actor than their source.
 func TestRulesWorkAcrossShardActors(t *testing.T) {
 	const samples = 12
 	onSeveralActors(t, func(t *testing.T, w *nodetest.World) {
@@ -44,7 +48,7 @@ func TestRulesWorkAcrossShardActors(t *testing.T) {
 		}
 		var clients []*nodetest.Pipeline
 		for i := range 2 * len(ways) {
-			source, destination := "raw"+strconv.Itoa(i), "sum"+strconv.Itoa(i)
+			source, destination := "raw"+strconv.Itoa(i), sumOf(i)
 			lines := []string{"TS.CREATE " + source, "TS.CREATE " + destination + " LABELS kind sum",
 				"TS.CREATERULE " + source + " " + destination + " AGGREGATION sum 5"}
 			for at := range samples {
@@ -76,8 +80,8 @@ func TestAPipelineOfOnlySamplesFollowsRules(t *testing.T) {
 	onSeveralActors(t, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
 		for i := range series {
-			expectReplies(t, d, fmt.Sprintf("TS.CREATE raw%[1]d => +OK\nTS.CREATE sum%[1]d => +OK\n"+
-				"TS.CREATERULE raw%[1]d sum%[1]d AGGREGATION sum 2 => +OK", i))
+			expectReplies(t, d, fmt.Sprintf("TS.CREATE raw%[1]d => +OK\nTS.CREATE %[2]s => +OK\n"+
+				"TS.CREATERULE raw%[1]d %[2]s AGGREGATION sum 2 => +OK", i, sumOf(i)))
 		}
 		var adds [][]string
 		for i := range 5 * series {
@@ -85,7 +89,7 @@ func TestAPipelineOfOnlySamplesFollowsRules(t *testing.T) {
 		}
 		w.Pipeline(adds...).Wait()
 		for i := range series {
-			expectReplies(t, d, fmt.Sprintf("TS.RANGE sum%d - + => [[:0 +2] [:2 +2]]", i))
+			expectReplies(t, d, "TS.RANGE "+sumOf(i)+" - + => [[:0 +2] [:2 +2]]")
 		}
 	})
 }
