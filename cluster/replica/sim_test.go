@@ -235,6 +235,11 @@ func TestSavesAreMergedIfTheResultIsEqual(t *testing.T) {
 		assert.Len(t, u.saves, tt.want, tt.name)
 		assert.Equal(t, raft.Seq(2), u.seq)
 		assert.EqualValues(t, 7, u.saves[len(u.saves)-1].Hard.Term, "the last Hard counts")
+		var entries []persist.Entry
+		for _, save := range u.saves {
+			entries = append(entries, save.Entries...)
+		}
+		assert.Equal(t, append(tt.first.Entries, tt.then.Entries...), entries, tt.name)
 	}
 }
 
