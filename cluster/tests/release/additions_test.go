@@ -1,6 +1,9 @@
 package release
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // addition is a kind of stored data that came with a level. In its commands, % stands for the name of a round.
 // The stored files have the answers, so the rows of a released level never change.
@@ -49,18 +52,30 @@ var additions = []addition{
 		"EVAL local+all=redis.call('KEYS',ARGV[1])+if+#all==2+then+for+_,key+in+ipairs(all)+do+" +
 			"redis.call('SREM',key,'a')+end+end 0 %:swept:room:?",
 	}, []string{"SMEMBERS %:swept:room:1", "SMEMBERS %:swept:room:2"}},
+	{13, []string{ // an entry records the settings that it depends on
+		"CONFIG SET cf-bucket-size 5 ts-retention-policy 5000 ts-compaction-policy max:10m:0",
+		"CF.ADD {%}:set:cuckoo a", "TS.ADD {%}:set:series 1 4", "TS.ADD {%}:set:series 12 5",
+		"CONFIG SET cf-bucket-size 2 ts-retention-policy 0 ts-compaction-policy ",
+	}, []string{"CF.INFO {%}:set:cuckoo", "TS.INFO {%}:set:series"}},
+	{13, []string{ // and its time and seed
+		"TS.ADD %:clock * 1", "TOPK.RESERVE %:crowded 3 2 1 0.5", "TOPK.ADD %:crowded" + strings.Repeat(" a b c d e f", 9),
+	}, []string{"TS.GET %:clock", "TOPK.LIST %:crowded WITHCOUNT"}},
+	{13, []string{ // the second round's entries change values that come from a snapshot
+		"ARRING all:ring 3 % %", "VADD all:vectors VALUES 2 1 2 %", "CF.ADD all:cuckoo a", "TS.INCRBY all:series 2 TIMESTAMP 5",
+		"PEXPIREAT all:ring 7000000000000", "PEXPIREAT all:cuckoo 7000000000001",
+	}, []string{
+		"ARLASTITEMS all:ring 3", "VEMB all:vectors %", "CF.COUNT all:cuckoo a", "TS.GET all:series",
+		"PEXPIRETIME all:ring", "PEXPIRETIME all:cuckoo",
+	}},
 	{13, []string{
-		"CF.INSERT %:cuckoo CAPACITY 4 ITEMS a b c d e a", "CMS.INITBYDIM %:cms 20 3", "CMS.INCRBY %:cms a 7 b 2",
-		"TOPK.RESERVE %:topk 2", "TOPK.INCRBY %:topk a 9 b 5 c 1", "TDIGEST.CREATE %:digest", "TDIGEST.ADD %:digest 3 1 2",
-	}, []string{"CF.COUNT %:cuckoo a", "CMS.QUERY %:cms a b", "TOPK.LIST %:topk WITHCOUNT", "TDIGEST.QUANTILE %:digest 0.5"}},
-	{13, []string{
-		"TS.CREATE {%}:raw LABELS round %", "TS.CREATE {%}:sums", "TS.CREATERULE {%}:raw {%}:sums AGGREGATION sum 10",
-		"TS.MADD {%}:raw 1 1.5 {%}:raw 2 2 {%}:raw 11 4",
-	}, []string{"TS.REVRANGE {%}:raw 0 99", "TS.RANGE {%}:sums 0 99 LATEST", "TS.QUERYINDEX round=%"}},
-	{13, []string{"ARMSET %:array 1 a 5000000000 2.5", "ARINSERT %:array b"},
-		[]string{"ARSCAN %:array 0 9000000000", "ARNEXT %:array"}},
-	{13, []string{`VADD %:vectors VALUES 2 1 0 east SETATTR {"n":1}`, "VADD %:vectors VALUES 2 0 1 north"},
-		[]string{"VSIM %:vectors VALUES 2 1 0.1", "VGETATTR %:vectors east"}},
+		"VADD {%}:source VALUES 2 3 4 e", "COPY {%}:source {%}:copy",
+		"EVAL redis.call('RESTORE',KEYS[2],0,redis.call('DUMP',KEYS[1])) 2 {%}:source {%}:restored",
+	}, []string{"VEMB {%}:copy e", "VEMB {%}:restored e"}},
+	{13, []string{ // commands whose effect has changed
+		"JSON.SET %:paths $ [1,2,3]", "JSON.NUMINCRBY %:paths $[1,1] 10", "JSON.SET %:paths $[-9] 7",
+		"BF.ADD {%}:sized a",
+		"EVAL redis.call('RPUSH',KEYS[1],redis.REDIS_VERSION,redis.call('BF.INFO',KEYS[2])[4]) 2 {%}:seen {%}:sized",
+	}, []string{"JSON.GET %:paths", "LRANGE {%}:seen 0 -1"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.
@@ -70,19 +85,22 @@ var keptScript = "EVAL redis.call('RPUSH',KEYS[1],redis.call('TIME')[2],math.ran
 // commands returns the writes and the questions of all additions that the release has, for some rounds.
 func (r release) commands(rounds ...string) (writes, questions [][]string) {
 	for _, round := range rounds {
-		for _, a := range additions {
-			if a.level > r.level {
-				continue
-			}
-			for _, line := range a.writes {
-				writes = append(writes, arguments(strings.ReplaceAll(line, "%", round)))
-			}
-			for _, line := range a.questions {
-				questions = append(questions, arguments(strings.ReplaceAll(line, "%", round)))
+		for _, a := range slices.Concat(additions, newTypes) {
+			if a.level <= r.level {
+				writes = append(writes, inRound(round, a.writes)...)
+				questions = append(questions, inRound(round, a.questions)...)
 			}
 		}
 	}
 	return writes, questions
+}
+
+// inRound returns the commands that some lines of an addition stand for in a round.
+func inRound(round string, lines []string) (commands [][]string) {
+	for _, line := range lines {
+		commands = append(commands, arguments(strings.ReplaceAll(line, "%", round)))
+	}
+	return commands
 }
 
 // arguments divides a line into words, in which + stands for a blank.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/tests/porttest"
 	"duva/resp/proctest"
 )
 
@@ -19,22 +20,25 @@ func TestABackupOfTheReleaseRestoresKeysUsersAndSettings(t *testing.T) {
 		if r.level < 6 { // the first release that restores a cluster
 			continue
 		}
-		files := stored{r, mode{name: "backup"}}
-		if *filesProgram != "" && r.is(t, *filesProgram) {
-			files.writeBackup(t, *filesProgram)
-		}
-		dir, want := files.unpack(t)
-		for _, mode := range []string{"--appendonly", "--replicated"} {
-			s := newServers(t, t.TempDir(), 1)[0]
-			s.restart(mode, "yes", "--restore-from", dir)
-			require.Equal(t, want, s.contents(r, rounds[:1], twoDatabases...))
-			require.Contains(t, s.says("CONFIG GET maxmemory-policy"), "volatile-lfu")
-		}
+		t.Run(r.version, func(t *testing.T) {
+			files := stored{r, mode{name: "backup"}}
+			if r.isRecorded() {
+				files.writeBackup(t)
+			}
+			dir, want := files.unpack(t)
+			for _, mode := range []string{"--appendonly", "--replicated"} {
+				s := newServers(t, t.TempDir(), 1)[0]
+				s.restart(mode, "yes", "--restore-from", dir)
+				require.Equal(t, want, s.contents(r, rounds[:1], twoDatabases...))
+				require.Contains(t, s.says("CONFIG GET maxmemory-policy"), "volatile-lfu")
+			}
+		})
 	}
 }
 
 // writeBackup lets the release write a scheduled backup, and packs it.
-func (f stored) writeBackup(t *testing.T, program string) {
+func (f stored) writeBackup(t *testing.T) {
+	program := porttest.Program(t)
 	dir, s := t.TempDir(), newServers(t, t.TempDir(), 1)[0]
 	s.start(program, "--replicated")
 	awaitReady(s)

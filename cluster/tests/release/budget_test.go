@@ -10,6 +10,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/level"
+	"duva/cluster/tests/porttest"
 	"duva/resp/proctest"
 )
 
@@ -53,6 +54,22 @@ var atCeiling = addition{9, []string{
 	"EVAL redis.call('DEL','lock')+while+true+do+redis.call('RPUSH',KEYS[1],string.rep('x',600))+end 1 endless",
 }, []string{"LRANGE ran 0 -1", "LRANGE waiting 0 -1", "ZCARD workers", "GET count", "LLEN endless"}}
 
+// newGrowth has the scripts whose budget level 13 has changed, and scripts that grow its new types without end.
+var newGrowth = addition{13, []string{
+	endlessly("messages", "'PUBLISH','news',string.rep('x',60000)"),
+	"EVAL redis.pcall('SETBIT',KEYS[1],4000000000,7)+redis.call('INCR',KEYS[2]) 2 bits invalid",
+	endlessly("array", "'ARINSERT','grown',string.rep('x',6000)"), "DEL grown",
+	endlessly("vectors", "'VADD','grown','VALUES',2,1,n,string.rep('x',6000)..n"), "DEL grown",
+	endlessly("series", "'TS.CREATE','series:'..n,'LABELS','a',string.rep('x',6000)"),
+	endlessly("cuckoo", "'CF.RESERVE','cuckoo:'..n,50000"),
+	endlessly("cms", "'CMS.INITBYDIM','cms:'..n,5000,3"),
+}, []string{"MGET messages invalid array vectors series cuckoo cms", "DBSIZE"}}
+
+// endlessly returns a script that repeats a call until the budget ends it. The key counter holds the number of turns.
+func endlessly(counter, call string) string {
+	return "EVAL while+true+do+local+n=redis.call('INCR',KEYS[1])+redis.call(" + call + ")+end 1 " + counter
+}
+
 const (
 	addJobs      = "EVAL for+i=1,200+do+redis.call('ZADD',KEYS[1],i,i..string.rep(ARGV[1],6000))+end 1 later"
 	addEndlessly = "EVAL while+true+do+redis.call('RPUSH',KEYS[1],string.rep('x',6000))+end 1 endless"
@@ -62,8 +79,12 @@ const (
 func TestWritesThatTheBudgetOfTheReleaseHasEndedEndAtTheSamePoint(t *testing.T) {
 	simtest.Slow(t)
 	for _, r := range releases {
-		r.replay(t, "budget", overBudget)
-		r.replay(t, "ceiling", atCeiling)
+		t.Run(r.version, func(t *testing.T) {
+			t.Parallel()
+			r.replay(t, "budget", overBudget)
+			r.replay(t, "ceiling", atCeiling)
+			r.replay(t, "growth", newGrowth)
+		})
 	}
 }
 
@@ -74,23 +95,23 @@ func (r release) replay(t *testing.T, name string, a addition) {
 		{name: name + "-replicated", level: a.level, settings: []string{"--replicated"}},
 	}, func(t *testing.T, m mode) {
 		files := stored{r, m}
-		if *filesProgram != "" && r.is(t, *filesProgram) {
-			files.writeInTinyMachine(t, *filesProgram, a)
+		if r.isRecorded() {
+			files.writeInTinyMachine(t, a)
 		}
 		dir, want := files.unpack(t)
 		s := newServers(t, dir, 1)[0]
 		s.restart(m.settings...)
-		require.Equal(t, want, s.answers(a.questions), r.version)
+		require.Equal(t, want, s.answers(a.questions))
 	})
 }
 
 const tinyMachineBytes = 12 << 20
 
 // writeInTinyMachine lets the release log some writes, and packs its directory.
-func (f stored) writeInTinyMachine(t *testing.T, program string, a addition) {
+func (f stored) writeInTinyMachine(t *testing.T, a addition) {
 	dir := t.TempDir()
 	s := newServers(t, dir, 1)[0]
-	s.run(proctest.Boot(t, tinyMachineBytes).Command(program), f.settings)
+	s.run(proctest.Boot(t, tinyMachineBytes).Command(porttest.Program(t)), f.settings)
 	awaitReady(s)
 	s.attempt(a.writes)
 	contents := strings.Join(s.answers(a.questions), "\n")

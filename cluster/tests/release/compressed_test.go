@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,18 +15,24 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache/evict/hittest"
+	"duva/cluster/level"
 )
 
 // editsLevel is that of 0.9.0, which stores the edits of compressed strings, and a leaf for each long hash value.
 const editsLevel = 11
 
-const (
-	compressedRows = 1000
-	compressedJobs = 5000
-)
+// recordCounts returns the numbers of rows and jobs. The files of earlier levels cover a list that is stored in several
+// parts, so those with blocks can be smaller.
+func recordCounts(at int) (rows, jobs int) {
+	if at >= level.SnapshotBlocks {
+		return 400, 400
+	}
+	return 1000, 5000
+}
 
 // writeRecords writes rows and a queue, and waits until each server has compressed them.
-func writeRecords(level int, all ...*server) {
+func writeRecords(at int, all ...*server) {
+	compressedRows, compressedJobs := recordCounts(at)
 	c, records := all[0].client(), hittest.NewRecords(1)
 	defer c.Close()
 	rows, jobs := []string{"MSET"}, []string{"RPUSH", "{a}queue"}
@@ -41,7 +48,12 @@ func writeRecords(level int, all ...*server) {
 	for _, s := range all {
 		s.awaitText([]string{"INFO", "duva"}, fmt.Sprint("compressed_values:", compressedRows+compressedJobs-2))
 	}
-	if level >= editsLevel {
+	if at >= level.SnapshotBlocks { // the other forms and fields of a block's records
+		all[0].must(c, "JSON.SET", "{a}row:document", "$", records.JSON(0, 32))
+		all[0].must(c, "HSET", "{a}row:hash", "body", records.JSON(1, 32))
+		all[0].must(c, "PEXPIREAT", "{a}row:1", strconv.Itoa(far))
+	}
+	if at >= editsLevel {
 		page := strings.Join(jobs[:100], "\n")
 		all[0].must(c, "SET", "{a}row:0", page)
 		all[0].must(c, "SETRANGE", "{a}row:0", "70", "edited")
@@ -51,21 +63,31 @@ func writeRecords(level int, all ...*server) {
 }
 
 // snapshotRecords writes the records, and then makes each server take a snapshot.
-func snapshotRecords(level int, all ...*server) {
-	writeRecords(level, all...)
+func snapshotRecords(at int, all ...*server) {
+	writeRecords(at, all...)
 	for _, s := range all {
-		s.awaitText([]string{"BGREWRITEAOF"}, "started")
-		s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
+		s.rewriteLog()
 	}
 }
 
+// rewriteLog makes the server take a snapshot of each shard.
+func (s *server) rewriteLog() {
+	s.awaitText([]string{"BGREWRITEAOF"}, "started")
+	s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
+}
+
 // digestOfRecords returns a line for all values that snapshotRecords has written.
-func (s *server) digestOfRecords(level int) (line string) {
+func (s *server) digestOfRecords(at int) (line string) {
+	compressedRows, _ := recordCounts(at)
 	s.await(func() error { // leaders may change meanwhile
 		r := reading{ClusterClient: s.client()}
 		defer r.Close()
 		all := text(r.get(words("MGET", compressedRows, "{a}row:%d")...)) + r.value("list", "{a}queue")
-		if level >= editsLevel {
+		if at >= level.SnapshotBlocks {
+			all += text(r.get("JSON.GET", "{a}row:document")) + r.value("hash", "{a}row:hash")
+			all += text(r.get("PEXPIRETIME", "{a}row:1"))
+		}
+		if at >= editsLevel {
 			all += text(r.get("HMGET", "{a}row:page", "expires", "body", "tag", "draft"))
 		}
 		line = fmt.Sprintf("records: %d bytes, %.8x", len(all), sha256.Sum256([]byte(all)))

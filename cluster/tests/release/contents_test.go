@@ -93,7 +93,7 @@ func (s *server) contents(of release, rounds []string, databases ...string) (lin
 		lines = nil
 		_, questions := of.commands(rounds...)
 		for _, args := range questions {
-			lines = append(lines, fmt.Sprintf("%q: %s", args, text(r.get(args...))))
+			lines = append(lines, r.answer(args))
 		}
 		for _, db := range databases {
 			r.get("SELECT", db)
@@ -129,6 +129,31 @@ func (r *reading) get(args ...string) (v resp.Value) {
 		v, r.err = r.Do(args...)
 	}
 	return v
+}
+
+// storedFields are the fields of TS.INFO and similar commands that don't depend on a value's layout in memory.
+var storedFields = []string{
+	"totalSamples", "firstTimestamp", "lastTimestamp", "retentionTime", "chunkSize", "chunkType", "duplicatePolicy",
+	"labels", "sourceKey", "rules", "ignoreMaxTimeDiff", "ignoreMaxValDiff",
+	"Number of buckets", "Number of filters", "Number of items inserted", "Number of items deleted", "Bucket size",
+	"Expansion rate", "Max iterations", "k", "width", "depth", "decay", "count", "Compression", "Observations",
+	"quant-type", "hnsw-m", "vector-dim", "projection-input-dim", "size", "attributes-count",
+}
+
+// maxAnswerBytes is the length of the longest reply that an archive has in full.
+const maxAnswerBytes = 1000
+
+// answer returns a line with a question and its reply.
+func (r *reading) answer(question []string) string {
+	v := r.get(question...)
+	reply := text(v)
+	if strings.HasSuffix(question[0], "INFO") {
+		reply = fields(v, storedFields...)
+	}
+	if len(reply) > maxAnswerBytes {
+		reply = fmt.Sprintf("%d elements, %.8x", len(v.List), sha256.Sum256([]byte(reply)))
+	}
+	return fmt.Sprintf("%q: %s", question, reply)
 }
 
 // value returns the value of a key, without the details that depend on its layout in memory or on the present time.

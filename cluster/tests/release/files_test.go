@@ -22,7 +22,7 @@ import (
 	"duva/persist/vfs"
 )
 
-var filesProgram = flag.String("release.files", "", "write the files of this program's release to testdata/release")
+var record = flag.Bool("release.record", false, "add the names and files of the unpublished release to testdata")
 
 var storedModes = []mode{withDump, withLog, sharded, replicated, afterSplit, compressed, withHome, compressedDump}
 
@@ -37,8 +37,8 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 			t.Parallel()
 			r.inModes(t, r.modesToOpen(), func(t *testing.T, m mode) {
 				files := stored{r, m}
-				if *filesProgram != "" && r.is(t, *filesProgram) {
-					files.write(t, *filesProgram)
+				if r.isRecorded() {
+					files.write(t)
 				}
 				files.open(t)
 			})
@@ -46,24 +46,24 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 	}
 }
 
-// modesToOpen returns all stored modes. But a cluster takes seconds of CPU time, so in a short run, each release before
-// the last opens only one kind of cluster. The releases take turns.
+// modesToOpen returns all stored modes. But a cluster takes seconds of CPU time, so in a short run, only the last
+// published release opens every kind of cluster. Earlier ones of its level have the same formats, and open nothing. The
+// others take turns.
 func (r release) modesToOpen() []mode {
 	turn := slices.Index(releases, r)
-	if !simtest.Short() || *filesProgram != "" || turn == len(releases)-1 {
+	if !simtest.Short() || r.isRecorded() || r == lastPublished {
 		return storedModes
+	}
+	if r.level == lastPublished.level {
+		return nil
 	}
 	clusters := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers == 1 || !r.has(m) })
 	alone := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers > 1 })
 	return append(alone, clusters[turn%len(clusters)])
 }
 
-// is reports whether a program has the version of the release.
-func (r release) is(t *testing.T, program string) bool {
-	out, err := exec.Command(program, "--version").Output()
-	require.NoError(t, err)
-	return strings.Contains(string(out), " "+r.version)
-}
+// isRecorded reports whether this run writes the files of the release. Those of a published release never change.
+func (r release) isRecorded() bool { return *record && r.commit == "" }
 
 // stored is an archive with the directories that the servers of a release have left.
 type stored struct {
@@ -160,16 +160,19 @@ func (f stored) stop(all []*server) {
 }
 
 // write lets the release write its files, and packs them. The logs have snapshots, and entries after them.
-func (f stored) write(t *testing.T, program string) {
+func (f stored) write(t *testing.T) {
 	dir := t.TempDir()
 	all := newServers(t, dir, f.servers)
 	s := all[0]
 	require.NoError(t, os.WriteFile(filepath.Join(s.dir, "users.acl"), nil, 0o600))
 	_, settings := f.newOrigin(t)
-	if f.servers > 1 && f.release.level >= 4 {
+	if f.servers > 1 {
 		settings = append(settings, "--maxdisk", "32mb") // for early snapshots and small files
 	}
-	f.start(all, program, settings...)
+	if f.name == compressedDump.name {
+		settings = append(settings, "--maxmemory", "64mb", "--maxmemory-policy", "allkeys-lhd") // for blocks with hints
+	}
+	f.start(all, porttest.Program(t), settings...)
 	f.fillFirst(f.release, all)
 	if f.splits {
 		split(all, 3) // unsent writes would hold it up
@@ -209,9 +212,8 @@ func (f stored) leaveUnsent(s *server, round string) {
 // snapshot makes a server with a log take a snapshot. In a cluster, it fills the shard with the first unsent write.
 func (f stored) snapshot(s *server) {
 	switch {
-	case f.name == withLog.name:
-		s.says("BGREWRITEAOF")
-		s.awaitText([]string{"INFO", "persistence"}, "aof_rewrites:2")
+	case f.servers == 1 && f.hasLog():
+		s.rewriteLog()
 	case f.servers > 1:
 		list := func() string {
 			names, err := filepath.Glob(filepath.Join(s.dir, datadir.Snap, "*", "*.rdb"))

@@ -22,12 +22,12 @@ func TestCommandsSettingsFieldsAndMetricsOfTheReleaseRemain(t *testing.T) {
 	text, err := os.ReadFile(namesFile)
 	require.NoError(t, err)
 	released := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
-	if *filesProgram != "" {
-		released = slices.Compact(slices.Sorted(slices.Values(append(released, namesOf(t, *filesProgram)...))))
+	present := namesOf(t, porttest.Program(t))
+	if *record {
+		released = slices.Compact(slices.Sorted(slices.Values(append(released, present...))))
 		require.NoError(t, os.WriteFile(namesFile, []byte(strings.Join(released, "\n")+"\n"), 0o644))
 	}
 	require.Greater(t, len(released), 500, "%s is incomplete", namesFile)
-	present := namesOf(t, porttest.Program(t))
 	for _, name := range released {
 		if !slices.Contains(present, name) {
 			t.Errorf("gone since the release; keep it, and add a new name beside it: %s", name)

@@ -14,10 +14,11 @@ import (
 	"duva/resp/proctest"
 )
 
-// release is a published version of the program.
+// release is a version of the program whose files are in testdata.
 type release struct {
-	version, commit string
-	level           int // of the clusters that it creates
+	version string
+	commit  string // empty until the release is published
+	level   int    // of the clusters that it creates
 }
 
 var releases = []release{
@@ -33,16 +34,22 @@ var releases = []release{
 	{"0.10.0", "51fd8299", 12},
 	{"1.0.0", "713f724e", 12},
 	{"1.1.0", "09ee1c69", 12},
+	{"2.0.0", "", 13},
 }
+
+// published are the releases that have a commit, from which a test can build them.
+var published = slices.DeleteFunc(slices.Clone(releases), func(r release) bool { return r.commit == "" })
+
+var lastPublished = published[len(published)-1]
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {
-	assert.Equal(t, releases[len(releases)-1].commit, releasetest.Last)
+	assert.Equal(t, lastPublished.commit, releasetest.Last)
 }
 
-func TestTheVersionIsNotThatOfARelease(t *testing.T) {
+func TestOnlyAnUnpublishedReleaseHasThisVersion(t *testing.T) {
 	version, _, _ := strings.Cut(node.Version, "+")
 	for _, r := range releases {
-		assert.NotEqual(t, r.version, version)
+		assert.Equal(t, r.commit == "", r.version == version, r.version)
 	}
 }
 

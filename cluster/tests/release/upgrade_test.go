@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -19,6 +16,7 @@ import (
 	"duva/cluster/level"
 	"duva/cluster/tests/porttest"
 	"duva/cluster/tests/releasetest"
+	"duva/resp"
 	"duva/resp/proctest"
 )
 
@@ -26,13 +24,13 @@ import (
 // only the last. TestFilesOfTheReleaseOpenWhole covers the others.
 func upgraded() []release {
 	if testing.Short() {
-		return releases[len(releases)-1:]
+		return []release{lastPublished}
 	}
-	return slices.DeleteFunc(slices.Clone(releases), func(r release) bool { return r.level < level.Floor })
+	return slices.DeleteFunc(slices.Clone(published), func(r release) bool { return r.level < level.Floor })
 }
 
-// TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
-// clients write. No acknowledged write may be lost or applied twice.
+// TestProcessesUpgradeNodeByNode upgrades a cluster, rolls it back, upgrades it again, raises its level and stores the
+// new types, while clients write. No acknowledged write may be lost or applied twice.
 func TestProcessesUpgradeNodeByNode(t *testing.T) {
 	modes := []mode{withHome}
 	if !testing.Short() {
@@ -67,120 +65,198 @@ func TestProcessesReachTheFloorWithOneUpgradedNode(t *testing.T) {
 
 // upgrade begins with old, the program of a release.
 func upgrade(t *testing.T, from release, old string, m mode) {
-	all := newServers(t, t.TempDir(), m.servers)
+	all, present := newServers(t, t.TempDir(), m.servers), porttest.Program(t)
 	m.start(all, old)
 	m.fillFirst(from, all)
-	contents := func(s *server) []string { return m.contents(s, from, rounds[:1]) }
-	want := contents(all[0])
+	u := &upgrading{t: t, mode: m, from: from, all: all, rounds: rounds[:1]}
+	u.want = u.contents(all[0])
 	if m.splits {
 		split(all, 3)
 	}
-	settings := append(m.compression(), shortDelay...) // a node finds its cluster and its mode on its disk
-	if m.name == inMemory.name {
-		settings = m.flags(all)
-	}
+	u.writers = startWriters(all)
+	defer u.writers.stop()
+	u.writers.progress(t)
 
-	var ended atomic.Bool
-	var running sync.WaitGroup
-	stop := func() {
-		ended.Store(true)
-		running.Wait()
+	u.replace(present, all[0])
+	if m.splits {
+		split(all, 4) // both releases take part
 	}
-	defer stop()
-	writers := make([]writer, 6)
-	for i := range writers {
-		running.Go(func() { writers[i].run(i, all, &ended) })
+	u.requireRefusals(all[0])
+	switch {
+	case from != lastPublished: // rolling back to an earlier release takes extra steps
+		u.replace(present, all[1:]...)
+	case testing.Short():
+		u.replace(old, all[0])
+		u.replace(present, all...)
+	default:
+		u.replace(present, all[1:]...)
+		u.fillSecond()
+		u.replace(old, all...)
+		u.replace(present, all...)
 	}
-	progress := func() {
-		for i := range writers {
-			goal := writers[i].count.Load() + 2*lists
-			proctest.Await(t, func() error {
-				if writers[i].count.Load() < goal {
-					return fmt.Errorf("client %d cannot write", i)
-				}
-				return nil
-			})
+	u.requireRefusals(all...)
+	u.raiseLevel()
+	u.storeNewTypes()
+	u.requireNewTypes(all...)
+
+	leader := u.leaderOf("{" + rounds[0] + "}:raw")
+	leader.stop(syscall.SIGKILL) // the copies on the other two must be complete
+	u.writers.progress(t)
+	u.writers.stop()
+	rest := slices.DeleteFunc(slices.Clone(all), func(s *server) bool { return s == leader })
+	u.requireContents(rest[0])
+	u.requireNewTypes(rest...)
+	u.writers.check(rest[0])
+
+	if m.name != inMemory.name {
+		rest[0].rewriteLog() // this node loads the new types from a snapshot, and the others from their logs
+		for _, s := range rest {
+			s.stop(syscall.SIGKILL)
 		}
-	}
-
-	progress()
-	for i, s := range all {
-		s.stop(syscall.SIGTERM)
-		progress()
-		s.start(porttest.Program(t), settings...)
+		for _, s := range all {
+			s.start(present, u.settings()...)
+		}
 		awaitReady(all...)
-		if m.splits && i == 0 {
-			split(all, 4) // both releases take part
-		}
-		progress()
-		require.Equal(t, want, contents(s), "with %d new nodes", i+1)
+		u.requireContents(leader)
+		u.requireNewTypes(all...)
+		u.writers.check(leader)
 	}
-	c := all[1].client()
+}
+
+// upgrading is a cluster that a release has created, and what it must contain.
+type upgrading struct {
+	t       *testing.T
+	mode    mode
+	from    release
+	all     []*server
+	writers *writers
+
+	rounds []string // whose values the cluster has
+	want   []string // the lines for those values
+}
+
+func (u *upgrading) contents(s *server) []string { return u.mode.contents(s, u.from, u.rounds) }
+
+func (u *upgrading) requireContents(s *server) { require.Equal(u.t, u.want, u.contents(s), s.dir) }
+
+// settings returns the settings for a restart. A node finds its cluster and its mode on its disk, if it has one.
+func (u *upgrading) settings() []string {
+	if u.mode.name == inMemory.name {
+		return u.mode.flags(u.all)
+	}
+	return append(u.mode.compression(), shortDelay...)
+}
+
+// replace restarts some nodes with a program, one after the other.
+func (u *upgrading) replace(program string, nodes ...*server) {
+	for _, s := range nodes {
+		s.stop(syscall.SIGTERM)
+		u.writers.progress(u.t)
+		s.start(program, u.settings()...)
+		awaitReady(u.all...)
+		u.writers.progress(u.t)
+		u.requireContents(s)
+	}
+}
+
+// fillSecond makes the upgraded nodes write entries and snapshots, which the release must read after a rollback.
+func (u *upgrading) fillSecond() {
+	if u.mode.name != inMemory.name {
+		for _, s := range u.all {
+			s.rewriteLog()
+		}
+	}
+	u.all[0].fill(u.from, rounds[1], u.mode.databases...)
+	u.rounds = rounds
+	u.want = u.contents(u.all[0])
+}
+
+func (u *upgrading) raiseLevel() {
+	s := u.all[1]
+	c := s.client()
 	defer c.Close()
-	for next := from.level + 1; next <= cluster.Level; next++ { // a cluster rises by one level at a time
+	for next := u.from.level + 1; next <= cluster.Level; next++ { // a cluster rises by one level at a time
 		number := strconv.Itoa(next)
-		all[1].await(func() error {
+		s.await(func() error {
 			_, err := c.Do("CLUSTER", "LEVEL", number)
 			return err
 		})
-		all[1].awaitText(clusterInfo, "cluster_level:"+number)
-		progress()
-	}
-	all[0].stop(syscall.SIGKILL) // the copies on the other two must be complete
-	progress()
-	stop()
-	require.Equal(t, want, contents(all[1]))
-	for i := range writers {
-		writers[i].check(i, all[1])
-	}
-}
-
-// lists is the number of lists of each writer.
-const lists = 16
-
-// writer appends 0, 1, 2 and so on to its lists in turn. It sends no number twice.
-type writer struct {
-	count        atomic.Int64 // of acknowledged writes
-	acknowledged []bool       // by number
-}
-
-func listOf(writer, number int) string { return fmt.Sprintf("w%d:%d", writer, number%lists) }
-
-func (w *writer) run(id int, all []*server, ended *atomic.Bool) {
-	c := all[id%len(all)].client()
-	defer c.Close()
-	for n := 0; !ended.Load(); n++ {
-		_, err := c.Do("RPUSH", listOf(id, n), strconv.Itoa(n))
-		w.acknowledged = append(w.acknowledged, err == nil)
-		if err == nil {
-			w.count.Add(1)
-		} else {
-			c.Home = all[n%len(all)].address()
+		for _, s := range u.all {
+			s.awaitText(clusterInfo, "cluster_level:"+number)
 		}
-		<-time.After(4 * time.Millisecond)
+		u.writers.progress(u.t)
 	}
 }
 
-// check compares the lists with the replies. A write without an acknowledgement may be missing, but not there twice.
-func (w *writer) check(id int, s *server) {
-	c := s.client()
-	defer c.Close()
-	for list := range lists {
-		var want, found []int
-		for n := list; n < len(w.acknowledged); n += lists {
-			if w.acknowledged[n] {
-				want = append(want, n)
+// newTypes returns the types that the release doesn't have.
+func (u *upgrading) newTypes() []addition {
+	return slices.DeleteFunc(slices.Clone(newTypes), func(a addition) bool { return a.level <= u.from.level })
+}
+
+// requireRefusals checks that upgraded nodes refuse all writes of the new types, and give the level as the reason.
+func (u *upgrading) requireRefusals(nodes ...*server) {
+	for _, s := range nodes {
+		c := proctest.Connect(u.t, "tcp", s.address())
+		for _, a := range u.newTypes() {
+			for _, args := range inRound(rounds[0], a.writes) {
+				_, err := c.Do(args...)
+				require.EqualError(u.t, err, fmt.Sprintf("ERR %s needs level %d, the cluster has %d", args[0], a.level, u.from.level))
 			}
 		}
-		s.await(func() error {
-			v, err := c.Do("LRANGE", listOf(id, list), "0", "-1")
-			for _, element := range v.List {
-				n, _ := strconv.Atoi(string(element.Text))
-				found = append(found, n)
+	}
+}
+
+// storeNewTypes writes the new types through each node in turn.
+func (u *upgrading) storeNewTypes() {
+	for i, a := range u.newTypes() {
+		s := u.all[i%len(u.all)]
+		c := s.client()
+		for _, args := range inRound(rounds[0], a.writes) {
+			s.must(c, args...)
+		}
+		c.Close()
+	}
+}
+
+// requireNewTypes checks that some nodes give the replies that are recorded in the files of the newest release.
+func (u *upgrading) requireNewTypes(nodes ...*server) {
+	_, recorded := stored{releases[len(releases)-1], withDump}.unpack(u.t)
+	for _, s := range nodes {
+		var lines []string
+		s.await(func() error { // leaders may change meanwhile
+			r := reading{ClusterClient: s.client()}
+			defer r.Close()
+			lines = nil
+			for _, a := range u.newTypes() {
+				for _, question := range inRound(rounds[0], a.questions) {
+					lines = append(lines, r.answer(question))
+				}
 			}
-			return err
+			return r.err
 		})
-		assert.Len(s.t, slices.Compact(slices.Sorted(slices.Values(found))), len(found), "%s has a number twice", listOf(id, list))
-		assert.Equal(s.t, want, slices.DeleteFunc(found, func(n int) bool { return !w.acknowledged[n] }), listOf(id, list))
+		require.Subset(u.t, recorded, lines, s.dir)
 	}
+}
+
+// leaderOf returns the node that clients take for the master of a key.
+func (u *upgrading) leaderOf(key string) *server {
+	ask := func(args ...string) resp.Value {
+		v, err := proctest.Ask(u.all[0].address(), args...)
+		require.NoError(u.t, err, args)
+		return v
+	}
+	var port string
+	if slices.Contains(u.mode.settings, "--replicated") {
+		port = string(ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").List[1].Text)
+	} else {
+		slot := ask("CLUSTER", "KEYSLOT", key).Int
+		for _, slots := range ask("CLUSTER", "SLOTS").List {
+			if first, last, leader := slots.List[0].Int, slots.List[1].Int, slots.List[2]; first <= slot && slot <= last {
+				port = strconv.FormatInt(leader.List[1].Int, 10)
+			}
+		}
+	}
+	i := slices.IndexFunc(u.all, func(s *server) bool { return strconv.Itoa(s.port) == port })
+	require.NotEqual(u.t, -1, i, "no node leads the shard of %s", key)
+	return u.all[i]
 }
