@@ -16,7 +16,8 @@
 // come late: a key has expired here, but the source still had it. A Plan then puts their keys aside, and those of later commands that
 // use them. IMPORT FINISH copies these keys with DUMP before it pauses the source, and the last ones in the pause. So
 // later commands for them may run or fail: their values do not matter. If they are many, the import copies most of
-// them earlier: see [Plan.NextCopies].
+// them earlier: see [Plan.NextCopies]. Vector sets are copied in the same way if Redis may have left an update out of the
+// stream: see [Plan.RecopyVectorSets].
 //
 // Many commands of later versions of Redis have an equivalent here. A command without one, such as FT.SYNUPDATE, is recorded, and so is a FUNCTION LOAD or
 // FT.CREATE that fails here. FINISH refuses to complete the import then, unless it is forced. The first lane runs all commands for

@@ -91,7 +91,8 @@ func checkModule(e *rdb.Event) error {
 
 // Dump reads a dump that Check has accepted, and returns commands that create its keys, its libraries of functions and its indexes.
 type Dump struct {
-	Losses *Losses
+	Losses    *Losses
+	VectorSet func(key Key, bytes int) // called for each vector set, unless it is nil
 
 	in       *rdb.Reader
 	replace  bool
@@ -288,6 +289,9 @@ func (d *Dump) whole(in *rdb.Reader, mayStage bool) ([][]byte, error) {
 	payload := enc.AppendContainerPayload(nil, typ, len(all))
 	for i := range all {
 		payload = enc.AppendElement(payload, &all[i])
+	}
+	if d.VectorSet != nil && typ == rdb.TypeMap && isVectorSet(&all[len(all)-1]) {
+		d.VectorSet(Key{d.item.DB, string(d.item.Key)}, len(payload))
 	}
 	return d.restore(payload), nil
 }

@@ -115,14 +115,9 @@ func (p *Plan) recopyIncomplete(name string, args [][]byte) error {
 		return p.putAside(Key{p.db, string(args[1])}, untilCopied)
 	case !p.current && usesClock(name, args):
 		return p.putAside(Key{p.db, string(args[1])}, untilRecopied)
-	case name == "vadd":
-		p.addedVectors++
 	}
 	return nil
 }
-
-// AddedVectors returns the number of VADD commands in the stream so far.
-func (p *Plan) AddedVectors() int64 { return p.addedVectors }
 
 // omissions tracks the writes that Redis records incompletely in its append-only files.
 type omissions struct {

@@ -33,7 +33,11 @@ func (m *importing) load(dump *io.SectionReader) error {
 	}
 	early := &earlyCopies{m: m}
 	defer early.close()
-	if err := m.create(m.commandsOf(rewound(dump), m.source.Replace), m.put, early); err != nil {
+	commands := m.commandsOf(rewound(dump), m.source.Replace)
+	if m.tracksVectors {
+		commands.VectorSet = m.noteVectorSet
+	}
+	if err := m.create(commands, m.put, early); err != nil {
 		return err
 	}
 	if m.early, err = early.finish(); err != nil {

@@ -23,11 +23,10 @@ type finished struct {
 	unsupported  int64 // keys left out because of skip-unknown-types
 	paused       time.Duration
 	users        []string // users that exist on the source but not here
-	warning      string   // describes writes that the source may not have sent
 }
 
 func (f finished) write(to *resp.Reply) {
-	to.Map(3 + min(1, len(f.users)) + min(1, len(f.warning)) + int(min(1, f.skipped)+min(1, f.unsupported)))
+	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)+min(1, f.unsupported)))
 	to.BulkString("keys")
 	to.Int(f.keys)
 	to.BulkString("copied_at_the_end")
@@ -41,10 +40,6 @@ func (f finished) write(to *resp.Reply) {
 	if f.unsupported > 0 {
 		to.BulkString("keys_skipped")
 		to.Int(f.unsupported)
-	}
-	if f.warning != "" {
-		to.BulkString("warning")
-		to.BulkString(f.warning)
 	}
 	if len(f.users) > 0 {
 		to.BulkString("users_not_copied")
@@ -69,13 +64,14 @@ func (m *importing) finish(maxPause time.Duration, force bool) (done finished, e
 	}
 	if done, err = m.attempt(maxPause, force); err != nil {
 		m.enter(importFollows)
+		if errors.Is(err, errLate) {
+			err = m.withVectorAdvice(err, "FINISH may have to copy all vector sets again: allow a longer pause, as in "+
+				"IMPORT FINISH 60000, or first stop the clients that write to vector sets")
+		}
 		return done, err
 	}
 	m.srv.Log.Info("import finished: the source now rejects writes",
 		"source", m.server.Address, "keys", done.keys, "paused", done.paused)
-	if done.warning != "" {
-		m.srv.Log.Warn("import may have missed some writes", "reason", done.warning)
-	}
 	if len(done.users) > 0 {
 		m.srv.Log.Warn("import does not copy ACL users: create them with ACL SETUSER", "missing", done.users)
 	}
@@ -105,7 +101,8 @@ func (m *importing) attempt(maxPause time.Duration, force bool) (finished, error
 	}
 	c, err := m.dial()
 	if err != nil {
-		return finished{}, err
+		err = fmt.Errorf("%w; repeat FINISH when the source is back, or keep the keys copied so far with IMPORT STOP", err)
+		return finished{}, m.withVectorAdvice(err, "STOP loses such updates since the import began")
 	}
 	defer c.Close()
 	f := finishing{m: m, source: c, force: force, pause: maxPause, done: finished{users: m.missingUsers(c)}}
@@ -115,7 +112,6 @@ func (m *importing) attempt(maxPause time.Duration, force bool) (finished, error
 	if err := f.takeOver(maxPause); err != nil {
 		return finished{}, err
 	}
-	f.done.warning = m.vectorWarning(c)
 	if err := f.end(); err != nil {
 		return finished{}, m.undoRefusal(c, f.before, err)
 	}
@@ -146,6 +142,10 @@ func (f *finishing) prepare() (err error) {
 	if f.before, err = f.source.writeSettings(); err != nil {
 		return err
 	}
+	vectors, err := f.m.vectorWrites(f.source)
+	if err != nil {
+		return err
+	}
 	if err := f.catchUp(); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (f *finishing) prepare() (err error) {
 			return err
 		}
 	}
-	if err := f.copyAside(time.Time{}); err != nil {
+	if err := f.copyAside(vectors, time.Time{}); err != nil {
 		return err
 	}
 	return f.catchUp()
@@ -173,7 +173,7 @@ func (f *finishing) catchUp() error {
 // takeOver brings the local keys fully up to date, and makes the source reject writes.
 func (f *finishing) takeOver(maxPause time.Duration) error {
 	c, began := f.source, time.Now()
-	completed := int64(-1) // the offset at which the local keys were complete
+	completed := sourceState{offset: -1} // the state at which the local keys were complete
 	millis := strconv.FormatInt(maxPause.Milliseconds(), 10)
 	reply, err := c.Do(began.Add(outbound.ConnectTime), "CLIENT", "PAUSE", millis, "WRITE")
 	if err != nil {
@@ -204,37 +204,46 @@ func (f *finishing) takeOver(maxPause time.Duration) error {
 	return nil
 }
 
-// complete makes the local keys match a source that is not running any writes, and returns the source's offset. The
-// argument earlier is the result of the previous call, or -1. If the offset has not changed, there is nothing to do.
-func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err error) {
+// sourceState changes with every write on the source.
+type sourceState struct {
+	offset  int64
+	vectors importer.VectorWrites // an update by VADD does not advance the offset
+}
+
+// complete makes the local keys match a source that is not running any writes, and returns the source's state. The
+// argument earlier is the result of the previous call. If the state has not changed, there is nothing to do.
+func (f *finishing) complete(earlier sourceState, until time.Time) (now sourceState, err error) {
 	m := f.m
-	offset, keys, err := m.position(f.source)
-	if err != nil || offset == earlier {
-		return offset, err
+	if now.vectors, err = m.vectorWrites(f.source); err != nil {
+		return now, err
 	}
-	if err := f.poll(until, func() bool { return m.applied() >= offset }); err != nil {
-		return 0, err
+	var keys importer.Count
+	if now.offset, keys, err = m.position(f.source); err != nil || now == earlier {
+		return now, err
 	}
-	if err := f.copyAside(until); err != nil {
-		return 0, err
+	if err := f.poll(until, func() bool { return m.applied() >= now.offset }); err != nil {
+		return now, err
+	}
+	if err := f.copyAside(now.vectors, until); err != nil {
+		return now, err
 	}
 	m.mu.Lock()
 	left, lastError := m.plan.Count(), m.plan.LastError()
 	m.mu.Unlock()
 	if left > 0 {
-		return 0, fmt.Errorf("%d keys cannot be copied: %s", left, lastError)
+		return now, fmt.Errorf("%d keys cannot be copied: %s", left, lastError)
 	}
 	f.done.keys = keys.All
 	if f.force {
-		return offset, nil
+		return now, nil
 	}
-	return offset, m.checkComplete(keys)
+	return now, m.checkComplete(keys)
 }
 
-// copyAside asks the recopier to copy the keys whose commands could not run locally, and waits for it. See poll for the
-// deadline.
-func (f *finishing) copyAside(until time.Time) error {
-	m, request := f.m, &copyRequest{force: f.force}
+// copyAside asks the recopier to copy the keys whose commands could not run locally or were not sent, and waits for it.
+// The stream must have been applied up to the reading in vectors. See poll for the deadline.
+func (f *finishing) copyAside(vectors importer.VectorWrites, until time.Time) error {
+	m, request := f.m, &copyRequest{force: f.force, vectors: vectors}
 	m.copyRequest.Store(request)
 	m.stream.wake()
 	if err := f.poll(until, request.answered.Load); err != nil {

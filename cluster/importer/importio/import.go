@@ -85,8 +85,7 @@ type importing struct {
 	sourceMemory int64 // the source's used_memory when the import began
 	valkey9      bool  // the source is Valkey 9 or later
 
-	countsVectors bool  // the source is a Redis with vector sets; see vectorWarning
-	vectorsBefore int64 // the source's number of VADD calls when the import began
+	tracksVectors bool // the source is a Redis that supports vector sets; see importer.Plan.TrackVectorSets
 
 	keepsLibraries bool // this is a restore with Refuse, whose retries replace keys and indexes but never libraries
 
@@ -298,8 +297,8 @@ func (m *importing) judge(c *sourceConn, info string) error {
 	if err := importer.Judge(info, m.target); err != nil {
 		return err
 	}
-	if m.countsVectors = hasModule(info, "vectorset") && importer.Facts(info)["duva_version"] == ""; m.countsVectors {
-		m.vectorsBefore = c.vectorWrites()
+	if err := m.trackVectorSets(c, info); err != nil {
+		return err
 	}
 	return m.checkTypeSettings(c, info)
 }

@@ -1,7 +1,6 @@
 package importio
 
 import (
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -21,7 +20,8 @@ type recopier struct {
 
 // copyRequest is FINISH's request to copy all keys that are set aside. The recopier owns it until answered is set.
 type copyRequest struct {
-	force    bool // see copyKeys
+	force    bool                  // see copyKeys
+	vectors  importer.VectorWrites // see importer.Plan.RecopyVectorSets
 	copied   int64
 	err      error
 	answered atomic.Bool
@@ -39,12 +39,17 @@ func (r *recopier) run(handled int64) error {
 		if handled >= m.early {
 			m.plan.PassedEarlyCopies()
 		}
+		var err error
 		if request := m.copyRequest.Swap(nil); request != nil {
 			r.request, r.failed = request, time.Time{}
+			err = m.plan.RecopyVectorSets(request.vectors)
 			m.plan.CopyAll()
 		}
 		needed := m.plan.NeedsCopies()
 		m.mu.Unlock()
+		if err != nil {
+			return err
+		}
 		if needed && handled < m.early {
 			m.recopies.Store(true)
 			return nil
@@ -120,10 +125,14 @@ func (r *recopier) copy(keys []importer.Key) (offset int64, err error) {
 		}
 	}
 	force := r.request != nil && r.request.force
-	for part := range slices.Chunk(keys, copyBatchSize) {
-		if err := r.m.copyKeys(r.source, readDump, part, force); err != nil {
+	for len(keys) > 0 {
+		r.m.mu.Lock()
+		n := r.m.plan.FitInRequest(keys[:min(len(keys), copyBatchSize)])
+		r.m.mu.Unlock()
+		if err := r.m.copyKeys(r.source, readDump, keys[:n], force); err != nil {
 			return 0, err
 		}
+		keys = keys[n:]
 	}
 	offset, _, err = r.m.position(r.source)
 	return offset, err

@@ -52,35 +52,42 @@ func hasValue(cfg *config.Config, name, value string) bool {
 	return err == nil && changed.Shared(name)[name] == cfg.Shared(name)[name]
 }
 
-// vectorWrites returns the number of successful VADD calls on a Redis source, or 0 if that is unknown.
-func (c *sourceConn) vectorWrites() (calls int64) {
-	info, _ := c.Ask("INFO", "commandstats")
-	facts := importer.Facts(strings.ToLower(string(info.Text)))
-	for field := range strings.SplitSeq(facts["cmdstat_vadd"], ",") {
-		name, text, _ := strings.Cut(field, "=")
-		switch n, _ := strconv.ParseInt(text, 10, 64); name {
-		case "calls":
-			calls += n
-		case "failed_calls":
-			calls -= n
-		}
+// vectorWrites reads the source's count of VADD calls. It is zero unless the source is a Redis with vector sets.
+func (m *importing) vectorWrites(c *sourceConn) (importer.VectorWrites, error) {
+	if !m.tracksVectors {
+		return importer.VectorWrites{}, nil
 	}
-	return calls
+	info, err := c.Ask("INFO", "server", "stats", "commandstats")
+	return importer.ParseVectorWrites(string(info.Text)), err
 }
 
-// vectorWarning returns a warning if the source has run VADD more often than it has replicated it, and otherwise "".
-func (m *importing) vectorWarning(c *sourceConn) string {
-	if !m.countsVectors {
-		return ""
+// trackVectorSets prepares FINISH to copy the vector sets again, if the source may omit their updates.
+func (m *importing) trackVectorSets(c *sourceConn, info string) error {
+	m.tracksVectors = hasModule(info, "vectorset") && importer.Facts(info)["duva_version"] == ""
+	before, err := m.vectorWrites(c)
+	if m.tracksVectors {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.plan.TrackVectorSets(before)
 	}
-	unsent := c.vectorWrites() - m.vectorsBefore
+	return err
+}
+
+// noteVectorSet implements importer.Dump.VectorSet.
+func (m *importing) noteVectorSet(key importer.Key, bytes int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if unsent -= m.plan.AddedVectors(); unsent <= 0 {
-		return ""
+	m.plan.AddVectorSet(key, bytes)
+}
+
+// withVectorAdvice appends advice to an error of FINISH if the source has vector sets that FINISH may have to copy.
+func (m *importing) withVectorAdvice(err error, advice string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.plan.HasVectorSets() {
+		return err
 	}
-	return fmt.Sprintf("up to %d VADD calls have updated existing elements during the import. Redis does not "+
-		"replicate those: repeat them here, or copy the vector sets with DUMP and RESTORE", unsent)
+	return fmt.Errorf("%w. Redis does not replicate a VADD that updates an element, so %s", err, advice)
 }
 
 // copyLinked completes the copies of some time series. It copies each series that has or is part of a compaction rule

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"duva/cluster/importer"
 )
@@ -107,13 +106,8 @@ func (m *importing) checkComplete(source importer.Count) error {
 // prove a loss only for keys without a TTL, because each side deletes expired keys on its own schedule.
 
 // flushCalls returns the number of FLUSHALL and FLUSHDB calls in the fields of INFO commandstats.
-func flushCalls(facts map[string]string) (sum int64) {
-	for _, name := range []string{"cmdstat_flushall", "cmdstat_flushdb"} {
-		calls, _, _ := strings.Cut(strings.TrimPrefix(facts[name], "calls="), ",")
-		n, _ := strconv.ParseInt(calls, 10, 64) // a command that was never called has no line
-		sum += n
-	}
-	return sum
+func flushCalls(facts map[string]string) int64 {
+	return importer.Calls(facts, "flushall") + importer.Calls(facts, "flushdb")
 }
 
 // checkNoKeysLost returns an error if some of the source's keys are missing locally. It assumes that the source is
