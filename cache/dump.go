@@ -85,9 +85,9 @@ func (s *Space) SetValkeyDumps(on bool) {
 // payload returns the value in the format of DUMP, with its expired fields.
 func (it item) payload(enc *rdb.Encoder) []byte { return it.payloadAt(enc, 0) }
 
-// payloadAt returns the value as DUMP does at the time now.
+// payloadAt returns the value as DUMP does at the time now. A vector set keeps its exact encoding; see Export.
 func (it item) payloadAt(enc *rdb.Encoder, now Millis) []byte {
-	if it.kind() == kindMap {
+	if it.kind() == kindMap && !it.needsGraph() {
 		return it.mapPayload(enc)
 	}
 	if it.hasElements() {

@@ -27,7 +27,7 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 	case form == replicacmd.Described, e.Mark() != began:
 		form = replicacmd.Described
 	// A call that changed keys despite its error did only part of its work, or its reply was too long.
-	case c.Reply.Failed(c.From, c.To), s.copiesModule(c, &e.changes[first]):
+	case c.Reply.Failed(c.From, c.To), s.copiesModule(c, e, &e.changes[first]):
 		form = replicacmd.Values
 	}
 	written := s.writeAs(form, c, e, &e.changes[first].Key)
@@ -50,7 +50,7 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) bool {
 	switch form {
 	case replicacmd.Values:
-		return false
+		return c.Cmd.Has(TakesPayload) && e.passOnGraph(k.Bytes, s.locate(c.DB, k), c.Args[3])
 	case replicacmd.Set:
 		if len(c.Args) > 3 {
 			return false
@@ -120,15 +120,14 @@ func (e *collector) writeValue(key []byte, it item) {
 		e.Begin("SET", 4).Bytes(key, it.bytes(&digits)).Word("PXAT").Int(it.deadline())
 	case it.kind() == kindExpiringHash:
 		e.writeExpiringHash(key, it)
-	case it.convertsSlowly(): // a full sync converts it without blocking the shard
-		e.Sink.Resync()
+	case it.needsGraph() && e.sendsGraph(it):
+		e.writePayload(key, it, it.mapPayload(new(rdb.Encoder)))
 	default:
-		e.writePayload(key, it)
+		e.writePayload(key, it, it.payload(new(rdb.Encoder)))
 	}
 }
 
-func (e *collector) writePayload(key []byte, it item) {
-	payload := it.payload(new(rdb.Encoder))
+func (e *collector) writePayload(key []byte, it item, payload []byte) {
 	switch {
 	case typeOfPayload(payload) != nil:
 		e.Sink.UseModules()

@@ -24,7 +24,8 @@ type testSink struct {
 func (s *testSink) Append(commands []byte)   { s.stream = append(s.stream, commands...) }
 func (s *testSink) UseDatabase(int)          {}
 func (s *testSink) ForgetKeys()              { s.emptied = true }
-func (s *testSink) Resync()                  { s.ended = true }
+func (s *testSink) ResyncRedis()             { s.ended = true }
+func (s *testSink) ServesRedis() bool        { return !s.ended }
 func (s *testSink) UseFieldTTLs() bool       { return false }
 func (s *testSink) UseModules()              {}
 func (s *testSink) UseExtendedStreams() bool { return !s.valkey }

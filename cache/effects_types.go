@@ -6,7 +6,7 @@ import (
 
 	"duva/cache/cuckoo"
 	"duva/cache/json"
-	"duva/cache/module"
+	"duva/persist/rdb"
 )
 
 // Some writes to time series and cuckoo filters depend on the clock or on settings. A Redis replica has its own, so
@@ -76,16 +76,35 @@ func (e *collector) writeSamples(c *Call) {
 	}
 }
 
-// copiesModule reports whether a call is a COPY of a value that Redis refuses to copy. k is its destination.
-func (s *Space) copiesModule(c *Call, k *change) bool {
+// copiesModule reports whether a call is a COPY of a value that a replica refuses to copy. k is its destination.
+func (s *Space) copiesModule(c *Call, e *collector, k *change) bool {
 	if !c.Cmd.Has(KeepsSource) {
 		return false
 	}
 	it := s.locate(k.db, &k.Key)
 	if !it.ok() {
 		return false
-	} else if t := it.mapType(); t != nil {
-		return t.Number == module.VectorSetNumber
+	} else if it.needsGraph() {
+		return e.sendsGraph(it)
 	}
 	return it.kind() == kindModule && !it.holds(json.Type)
+}
+
+// sendsGraph reports whether a vector set must be sent in Redis's form. If that would block the shard for seconds, it
+// makes the Redis replicas start a full sync instead, which computes the graph in time slices.
+func (e *collector) sendsGraph(it item) bool {
+	if it.convertsSlowly() {
+		e.Sink.ResyncRedis()
+		return false
+	}
+	return e.Sink.ServesRedis()
+}
+
+// passOnGraph writes the RESTORE of a vector set with the client's own payload, and returns true, if that has a graph.
+func (e *collector) passOnGraph(key []byte, it item, payload []byte) bool {
+	if _, _, forRedis := rdb.PayloadModule(payload); !forRedis || !it.mirrored() || !it.needsGraph() {
+		return false
+	}
+	e.writePayload(key, it, rdb.WithOldestVersion(payload))
+	return true
 }

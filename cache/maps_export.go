@@ -74,6 +74,12 @@ func (it item) mapPayload(enc *rdb.Encoder) []byte {
 	return x.encode(enc.AppendContainerPayload(nil, x.form(), 1), v.AsMap(), it.key(), false, keepAll)
 }
 
+// needsGraph reports whether the value is a vector set, whose Redis form costs far more than a copy.
+func (it item) needsGraph() bool {
+	t := it.mapType()
+	return t != nil && t.Number == module.VectorSetNumber
+}
+
 // convertsSlowly reports whether the value would take seconds to convert to Redis's form.
 func (it item) convertsSlowly() bool {
 	t := it.mapType()
@@ -138,22 +144,48 @@ func (s *Space) dumpMap(c *Call, k *Key, it item) {
 
 // AppendRedisItem appends an item of rdb.TypeMap in Redis's form. e is the item that in has just returned.
 func AppendRedisItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]byte, error) {
+	m, err := readMap(in)
+	if err != nil {
+		return nil, err
+	}
+	x := export{t: mapTypeOf(m), enc: enc}
+	return x.encode(enc.AppendContainer(dst, e.Key, x.form(), 1, e.Deadline), m, e.Key, false, keepAll), nil
+}
+
+// NeedsExport reports whether Redis can only read a DUMP payload after Export.
+func NeedsExport(payload []byte) bool { return len(payload) > 0 && rdb.Type(payload[0]) == rdb.TypeMap }
+
+// Export converts a payload for which NeedsExport is true to Redis's form. That can take minutes, so an actor must not
+// call it.
+func Export(payload []byte) ([]byte, error) {
+	in, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Maps: MapLoader})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := in.Next(); err != nil {
+		return nil, err
+	}
+	m, err := readMap(in)
+	if err != nil {
+		return nil, err
+	}
+	x := export{t: mapTypeOf(m), enc: new(rdb.Encoder)}
+	return x.encode(x.enc.AppendContainerPayload(nil, x.form(), 1), m, nil, true, keepAll), nil
+}
+
+// readMap builds a map outside any keyspace, from the item of rdb.TypeMap that in has just returned.
+func readMap(in *rdb.Reader) (*types.Map, error) {
 	v := newStore(&Layout{Owners: 1}, nil).containers.begin(nil)
 	for {
 		element, err := in.Element()
 		if err == io.EOF {
-			break
+			return v.AsMap(), checkMap(v.AsMap(), func(int) {})
 		} else if err != nil {
 			return nil, err
-		} else if !addToMap(&v, e.Type, &element) {
+		} else if !addToMap(&v, rdb.TypeMap, &element) {
 			return nil, errElement
 		}
 	}
-	if err := checkMap(v.AsMap(), func(int) {}); err != nil {
-		return nil, err
-	}
-	x := export{t: mapTypeOf(v.AsMap()), enc: enc}
-	return x.encode(enc.AppendContainer(dst, e.Key, x.form(), 1, e.Deadline), v.AsMap(), e.Key, false, keepAll), nil
 }
 
 // RedisForm converts a module value in an exact encoding to Redis's form. It returns any other value unchanged.

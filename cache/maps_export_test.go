@@ -6,6 +6,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/persist/rdb"
+	"duva/resp"
 )
 
 // slowVectors is the size of the smallest vector set that converts slowly.
@@ -89,11 +92,47 @@ func TestASlowConversionNeverBlocksTheShard(t *testing.T) {
 
 	sink := new(testSink)
 	tc.all.SendEffects(sink)
-	for _, args := range [][]string{{"RESTORE", "restored", "0", payload}, {"COPY", "v", "copy"}} {
+	for want, args := range map[string][]string{
+		"RESTORE restored 0 ... REPLACE ABSTTL": {"RESTORE", "restored", "0", payload},
+		"COPY v copy":                           {"COPY", "v", "copy"},
+	} {
 		sink.ended = false
 		tc.do(args...)
 		assert.True(t, sink.ended, args[0])
-		assert.Empty(t, sink.take(), args[0])
+		assert.Equal(t, want, sink.take(), "an import continues")
 	}
 	assert.True(t, payload == tc.dumpOf("restored"))
+}
+
+func TestOnlyRedisReplicasGetANewGraph(t *testing.T) {
+	tc, sink := newTappedClient(t)
+	tc.addVectors("v", 100)
+	sent := func(args ...string) []byte {
+		sink.stream = nil
+		tc.do(args...)
+		restore, _, _ := resp.CutCommand(nil, sink.stream)
+		return restore[len(restore)-3]
+	}
+	payload := tc.dumpOf("v")
+	assert.Equal(t, "vectorset", rdb.PayloadTypeName(sent("COPY", "v", "forRedis")))
+	sink.ended = true
+	assert.Equal(t, "COPY", string(sent("COPY", "v", "forDuva")))
+	assert.True(t, payload == string(sent("RESTORE", "restored", "0", payload)), "the client's graph is passed on")
+}
+
+func TestInternalCopiesOfAVectorSetHaveNoGraph(t *testing.T) {
+	tc := newTestClient(t)
+	tc.addVectors("v", 100)
+	k := tc.all.layout.Key([]byte("v"))
+	d := NewDraft(*tc.all.layout)
+	d.Take(tc.all, &k, 0)
+	payload := d.Value(&k, 0).Payload
+	require.True(t, NeedsExport(payload))
+	assert.Less(t, tc.all.locate(0, &k).serialized(), len(payload), "DEBUG OBJECT")
+
+	exported, err := Export(payload)
+	require.NoError(t, err)
+	assert.Equal(t, "vectorset", rdb.PayloadTypeName(exported))
+	tc.do("RESTORE", "restored", "0", string(exported))
+	assert.True(t, tc.dumpOf("v") == tc.dumpOf("restored"))
 }

@@ -22,8 +22,11 @@ type Sink interface {
 	UseFieldTTLs() (guarded bool)
 	// ForgetKeys records that the replicas will delete all keys, so earlier writes no longer matter.
 	ForgetKeys()
-	// Resync ends the stream, because a write is too costly to express as commands. The replicas then need a full sync.
-	Resync()
+	// ServesRedis reports whether Redis or Valkey may read the next commands. Otherwise only Duva's IMPORT does.
+	ServesRedis() bool
+
+	// ResyncRedis makes Redis and Valkey replicas start a full sync, because only Duva can run the next commands.
+	ResyncRedis()
 }
 
 const (

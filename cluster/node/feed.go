@@ -56,8 +56,8 @@ var (
 	errFeedResync   = errors.New("a command has created a large vector set at once, which only a full sync can send")
 )
 
-// Resync implements replicacmd.Sink.
-func (f *replicaFeed) Resync() { f.End(errFeedResync) }
+// ResyncRedis implements replicacmd.Sink.
+func (f *replicaFeed) ResyncRedis() { f.EndForRedis(errFeedResync) }
 
 const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream, so Redis cannot be its replica: " +
 	"use redis-cli --cluster backup, or GET /api/backup"

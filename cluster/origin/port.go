@@ -59,6 +59,9 @@ type Write struct {
 	TTL    time.Duration // 0: the key does not expire
 	Keep   bool          // TTL has no meaning, and the key keeps the lifetime that it has in the origin
 
+	// Export is nil unless Dump is in a form that only Duva can read. It returns Redis's form, and may take minutes.
+	Export func(dump []byte) ([]byte, error)
+
 	// Partial means that the commands have set or deleted only the fields in Changed. The write still has the whole value, but an
 	// origin that can leave the other fields as they are does so, because others may have changed them there.
 	Partial bool

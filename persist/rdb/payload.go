@@ -30,6 +30,11 @@ func (e *Encoder) AppendNumberPayload(dst []byte, n int64) []byte {
 	return appendFooter(dst, from, 0, Version)
 }
 
+// WithOldestVersion returns a copy of a module value's DUMP payload that servers older than its writer accept too.
+func WithOldestVersion(p []byte) []byte {
+	return appendFooter(append(make([]byte, 0, len(p)), p[:len(p)-footerBytes]...), 0, 0, Version)
+}
+
 // appendFooter appends the end of a payload. sum is the checksum of the bytes before an index.
 func appendFooter(dst []byte, from int, sum uint64, version int) []byte {
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(version))

@@ -36,8 +36,9 @@ type history struct {
 	blocks     []*block
 	spare      *block // the last dropped block, reused so that a full backlog doesn't allocate
 
-	served [servers]bool // which kinds of server have had a full sync
-	oldest Age           // the oldest Age among those replicas
+	served [servers]bool  // which kinds of server have had a full sync; see also EndForRedis
+	since  [servers]int64 // the offset of each kind's first full sync, before which it cannot resume
+	oldest Age            // the oldest Age among those replicas
 	used   [features]bool
 }
 
@@ -60,6 +61,9 @@ func (f *Feed) Attach(id string, to Replica) *Reader {
 	if len(f.readers) == 0 {
 		f.history = history{id: id, first: firstOffset, end: firstOffset}
 	}
+	if !f.served[to.Server] {
+		f.since[to.Server] = f.end
+	}
 	f.served[to.Server], f.oldest = true, max(f.oldest, to.Age)
 	f.syncs.Full++
 	if to.History != "?" {
@@ -74,6 +78,9 @@ func (f *Feed) Resume(to Replica) *Reader {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.id == "" || to.History != f.id || to.Next <= f.first || to.Next > f.end+1 || !f.served[to.Server] {
+		return nil
+	}
+	if to.Next <= f.since[to.Server] {
 		return nil
 	}
 	r := f.add(to, to.Next-1)
@@ -142,6 +149,25 @@ func (f *Feed) End(cause error) {
 	defer f.mu.Unlock()
 	f.closeAll(cause)
 	f.history = history{}
+}
+
+// EndForRedis is like End for Redis and Valkey replicas, but lets imports by Duva continue.
+func (f *Feed) EndForRedis(cause error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, r := range slices.Backward(f.readers) {
+		if r.replica.Server != Duva {
+			r.close(cause)
+		}
+	}
+	f.served[Redis], f.served[Valkey], f.oldest = false, false, Current
+}
+
+// ServesRedis reports whether a Redis or Valkey replica is reading the stream, or could resume it.
+func (f *Feed) ServesRedis() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.served[Redis] || f.served[Valkey]
 }
 
 func (f *Feed) closeAll(cause error) {

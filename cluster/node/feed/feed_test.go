@@ -56,6 +56,23 @@ func TestAReplicaResumesOnlyWithinTheBacklog(t *testing.T) {
 	assert.Nil(t, f.Resume(Replica{History: "id", Next: s.End}))
 }
 
+func TestRedisCannotResumeAcrossCommandsThatOnlyDuvaCanRun(t *testing.T) {
+	var f Feed
+	f.SetLimits(Limits{Backlog: blockBytes})
+	redis, duva := f.Attach("id", Replica{}), f.Attach("id", Replica{Server: Duva})
+	f.EndForRedis(io.EOF)
+	assert.False(t, f.ServesRedis())
+	f.Append([]byte("copy"))
+	_, err := redis.Read(nil, nil)
+	assert.Equal(t, io.EOF, err)
+	assert.Equal(t, "copy", string(drain(t, duva)))
+
+	synced := f.Attach("unused", Replica{})
+	assert.Nil(t, f.Resume(Replica{History: "id", Next: redis.From + 1}))
+	assert.NotNil(t, f.Resume(Replica{History: "id", Next: synced.From + 1}))
+	assert.NotNil(t, f.Resume(Replica{History: "id", Next: duva.From + 1, Server: Duva}))
+}
+
 func TestASlowReaderIsClosedAndReported(t *testing.T) {
 	var f Feed
 	f.SetLimits(Limits{Reader: 2 * blockBytes})

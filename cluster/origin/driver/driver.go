@@ -164,6 +164,10 @@ func (o *Origin) add(w *Load, timeout time.Duration) {
 
 // Store implements origin.Origin.
 func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, done func(refused int, err error)) {
+	if slices.ContainsFunc(writes, func(w origin.Write) bool { return w.Export != nil }) {
+		go o.exportAndStore(outbox, from, to, slices.Clone(writes), done)
+		return
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
@@ -178,6 +182,22 @@ func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, do
 		o.expireAt(s.Deadline)
 		o.start(now)
 	}
+}
+
+// exportAndStore converts the writes to Redis's form before their timeout starts.
+func (o *Origin) exportAndStore(outbox string, from, to uint64, writes []origin.Write, done func(int, error)) {
+	for i, w := range writes {
+		if w.Export == nil {
+			continue
+		}
+		dump, err := w.Export(w.Dump)
+		if err != nil {
+			done(i, origin.Refused{Reason: err.Error()})
+			return
+		}
+		writes[i].Dump, writes[i].Export = dump, nil
+	}
+	o.Store(outbox, from, to, writes, done)
 }
 
 // DivertStores makes the given function handle the origin's stores instead of the pool, each on its own goroutine.

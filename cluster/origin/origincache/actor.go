@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
 )
@@ -288,6 +289,11 @@ func (a *originActor) beginStores(now time.Duration) {
 			m.unsent, m.err = true, a.lastErr
 			a.returnStore(m)
 			continue
+		}
+		for i := range m.writes {
+			if w := &m.writes[i]; cache.NeedsExport(w.Dump) {
+				w.Export = cache.Export
+			}
 		}
 		a.port.Store(m.outbox, m.from, m.to, m.writes, func(refused int, err error) {
 			m.refused, m.err = refused, err

@@ -28,7 +28,7 @@ func writeArraysAndVectors(n *testNode, round int) {
 func assertSameArraysAndVectors(t *testing.T, want, got *testNode) {
 	for _, line := range []string{
 		"ARSCAN a 0 999999", "ARNEXT a", "ARSCAN b 0 999999", "ARLASTITEMS ring 3",
-		"VRANGE v - +", "VGETATTR v e2", "VSIM v VALUES 3 1 2.2 0.5 COUNT 2",
+		"VRANGE v - +", "VGETATTR v e1", "VGETATTR v e2", "VSIM v VALUES 3 1 2.2 0.5 COUNT 2",
 	} {
 		assert.Equal(t, want.ask(strings.Fields(line)...), got.ask(strings.Fields(line)...), line)
 	}
@@ -41,8 +41,7 @@ func TestImportCopiesArraysAndVectorSets(t *testing.T) {
 	n.importing("state:following")
 	writeArraysAndVectors(redis.testNode, 2)
 	writeArraysAndVectors(redis.testNode, 3)
-	redis.ask("VADD", "v", "VALUES", "3", "1", "3", "0.5", "e3", "NOQUANT") // an update, which Redis doesn't replicate
-	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "up to 1 VADD calls have updated existing elements")
+	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "copied_at_the_end\r\n:0\r\n")
 	assertSameArraysAndVectors(t, redis.testNode, n)
 }
 
@@ -54,9 +53,11 @@ func TestAReplicaMirrorsArraysAndVectorSets(t *testing.T) {
 	writeArraysAndVectors(n, 2)
 	writeArraysAndVectors(n, 3)
 	n.ask("COPY", "v", "copy") // which Redis would refuse
+	n.ask("RESTORE", "restored", "0", string(decoded(n.ask("DUMP", "v")).Text))
+	n.ask(strings.Fields(`VADD v VALUES 3 1 2.2 0.5 e1 NOQUANT CAS SETATTR {"n":0}`)...) // an update
 	redis.catchUp()
 	assertSameArraysAndVectors(t, n, redis.testNode)
-	assert.Equal(t, ":3\r\n", redis.ask("VCARD", "copy"))
+	assert.Equal(t, ":3\r\n:3\r\n", redis.ask("VCARD", "copy")+redis.ask("VCARD", "restored"))
 	assert.Equal(t, "0", redis.infoField("stats", "unexpected_error_replies"))
 }
 
