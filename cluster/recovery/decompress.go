@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/module"
+	"duva/cluster/node"
 	"duva/persist/rdb"
 )
 
@@ -41,6 +42,8 @@ func reencode(w io.Writer, file io.Reader, enc rdb.Encoder, selected func(*rdb.E
 			return out.Flush()
 		case err != nil:
 		case e.Kind == rdb.KindBlock: // its keys follow
+			consume()
+		case e.Kind == rdb.KindAux && string(e.Key) == node.AuxNoGraph: // the next item gets its graph
 			consume()
 		case decoder.used || isExact(&e) || selected(&e):
 			item, err = appendItem(item[:0], &enc, in, &e)
