@@ -56,8 +56,19 @@ func (l *Items) Block() (_ Cursor, ok bool) {
 func (l *Items) BlockKeys() int { return l.block.Count }
 
 // AppendBlock appends the block that the items include, along with any of its dictionaries that are not in the file yet.
+// The spare copy of each dictionary comes before any block that would be lost along with the first copy.
 func (w *StoredWriter) AppendBlock(dst []byte, l *Items) []byte {
-	return w.appendBlock(dst, &l.block.Block)
+	return w.appendSpares(w.appendBlock(w.appendSpares(dst), &l.block.Block))
+}
+
+func (w *StoredWriter) appendSpares(dst []byte) []byte {
+	for {
+		spare, ok := w.heads.NextSpare()
+		if !ok {
+			return dst
+		}
+		dst = w.appendBlock(dst, &spare)
+	}
 }
 
 func (w *StoredWriter) appendBlock(dst []byte, b *dictsnapshot.Block) []byte {

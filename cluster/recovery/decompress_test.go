@@ -54,13 +54,7 @@ func TestADamagedBlockCostsOnlyItsOwnKeys(t *testing.T) {
 	dump := compressedDump(t, "blocks.rdb")
 	standard, _, _ := converted(t, dump)
 	all, _, _ := recovered(t, standard)
-	var blocks []int64
-	in := rdb.NewReader(bytes.NewReader(dump), rdb.Options{Containers: true, Modules: cache.LoadsModule, Stored: true})
-	for e, err := in.Next(); err != io.EOF; e, err = in.Next() {
-		if require.NoError(t, err); e.Kind == rdb.KindBlock {
-			blocks = append(blocks, e.Offset)
-		}
-	}
+	blocks := blockOffsets(t, dump)
 	copy(dump[blocks[len(blocks)-2]+500:], "damage")
 
 	standard, complete, report := converted(t, dump)

@@ -13,7 +13,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// A damaged RDB file is salvaged in three ways, none of which modifies it. A single flipped bit is located from the
+// A damaged RDB file is salvaged in three ways, none of which modifies it. A single damaged byte is located from the
 // file's checksum and corrected, even if it is in a length field or a compression dictionary. For other damage, each
 // compressed value or block of keys with a bad checksum is skipped. If the next item cannot be found, the rest of the
 // file is ignored.
@@ -26,8 +26,8 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 	s := file.survey(&r.progress)
 	if !s.intact() {
 		// A read error can be ignored here: it leaves mask at 0, and the survey has already recorded it.
-		if offset, mask, _ := rdb.FlippedBit(r.progress.reading(file.whole())); mask != 0 {
-			r.problem("%s has a flipped bit at offset %d, which was corrected using the checksum: check the disk",
+		if offset, mask, _ := rdb.FlippedBits(r.progress.reading(file.whole())); mask != 0 {
+			r.problem("%s has a damaged byte at offset %d, which was corrected using the checksum: check the disk",
 				name, offset)
 			file.File = correctedFile{file.File, offset, mask}
 			s = file.survey(&r.progress)
@@ -55,7 +55,7 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 	return s, err
 }
 
-// correctedFile is a file that has one bit inverted when it is read.
+// correctedFile is a file that has some bits of one byte inverted when it is read.
 type correctedFile struct {
 	vfs.File
 	offset int64
@@ -83,7 +83,7 @@ type survey struct {
 	named      []string       // the first maxNamed lost keys
 	lastLost   string
 	damage     error // the error that stopped the reading
-	corrected  bool  // the file is intact after correcting one bit
+	corrected  bool  // the file is intact after correcting one byte
 }
 
 func (s *survey) intact() bool { return s.damage == nil && s.lost == 0 }

@@ -114,25 +114,36 @@ func recovered(t *testing.T, snapshot []byte) (values, places map[string]string,
 	return values, places, strings.Join(r.problems, "\n")
 }
 
-func damaged(file []byte, offset int, mask byte) []byte {
+func damaged(file []byte, offset int, masks ...byte) []byte {
 	file = bytes.Clone(file)
-	file[offset] ^= mask
+	for i, mask := range masks {
+		file[offset+i] ^= mask
+	}
 	return file
 }
 
 func TestOneFlippedBitCostsNoKey(t *testing.T) {
+	requireRepairs(t, 100, func(random *rand.Rand) byte { return 1 << random.IntN(8) })
+}
+
+func TestOneDamagedByteCostsNoKey(t *testing.T) {
+	requireRepairs(t, 10, func(random *rand.Rand) byte { return byte(1 + random.IntN(255)) })
+}
+
+// requireRepairs damages one byte of a snapshot in each round, and requires that all keys are recovered.
+func requireRepairs(t *testing.T, rounds int, mask func(*rand.Rand) byte) {
 	released, err := os.ReadFile("../../cache/testdata/stored/version-1.rdb")
 	require.NoError(t, err)
 	want, wantPlaces, _ := recovered(t, released)
 	require.NotEmpty(t, want)
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 100 {
+	for range rounds {
 		offset := random.IntN(len(released))
-		got, places, problems := recovered(t, damaged(released, offset, 1<<random.IntN(8)))
+		got, places, problems := recovered(t, damaged(released, offset, mask(random)))
 		require.Equal(t, len(want), len(got), problems)
 		require.Equal(t, want, got)
 		require.Equal(t, wantPlaces, places)
-		require.Contains(t, problems, fmt.Sprintf("flipped bit at offset %d,", offset))
+		require.Contains(t, problems, fmt.Sprintf("damaged byte at offset %d,", offset))
 	}
 }
 
@@ -140,7 +151,7 @@ func TestAFlippedBitThatCannotBeLocatedCostsOneKey(t *testing.T) {
 	simtest.Slow(t)
 	file := compressedSnapshot(t, 0, 3000)
 	want, _, _ := recovered(t, file)
-	file = damaged(file, len(file)-1, 0xff)
+	file = damaged(file, len(file)-2, 0xff, 0xff)
 	random := rand.New(rand.NewPCG(1, 2))
 	var losses []int
 	for range 100 {
@@ -170,7 +181,7 @@ func TestADamagedPartCostsItsWholeContainerAndNoOtherKey(t *testing.T) {
 	withDictionary := bytes.Index(file, name) + 1
 	second := withDictionary + bytes.Index(file[withDictionary:], name)
 	for _, part := range []int{withDictionary, second, bytes.LastIndex(file, name)} {
-		got, places, problems := recovered(t, damaged(file, part+100, 0xff))
+		got, places, problems := recovered(t, damaged(file, part+100, 0xff, 0xff))
 		require.Equal(t, len(want), len(got), problems)
 		assert.Equal(t, want, got)
 		assert.Equal(t, wantPlaces, places)
@@ -187,5 +198,55 @@ func TestUnusableItemsAfterADamagedOneDoNotCostTheEarlierKeys(t *testing.T) {
 		got, _, _ := recovered(t, sealed(t, append(head, rest...)))
 		assert.Len(t, got, keys, "%q", rest)
 		assert.Equal(t, "v", got["a"])
+	}
+}
+
+// snapshotInBlocks returns a snapshot of compressed strings, and the number of keys in its largest block.
+func snapshotInBlocks(t *testing.T, rows int) (file []byte, most int) {
+	var items cache.Items
+	records := hittest.NewRecords(1)
+	for i := range rows {
+		items.Add(0, []byte("row:"+strconv.Itoa(i)), []byte(records.JSON(i, 16)), 0)
+	}
+	cut := compressedCut(t, &items)
+	cut.UseBlocks()
+	var stored cache.StoredWriter
+	b := rdb.AppendSelect(rdb.AppendHeader(nil, rdb.Header{}), 0)
+	for done := false; !done; {
+		items.Reset()
+		done = cut.Step(0, &items)
+		if items.BlockKeys() > 0 {
+			b, most = stored.AppendBlock(b, &items), max(most, items.BlockKeys())
+		}
+	}
+	return sealed(t, b), most
+}
+
+// blockOffsets returns the offset of each block in a file.
+func blockOffsets(t *testing.T, file []byte) (offsets []int) {
+	in := rdb.NewReader(bytes.NewReader(file), rdb.Options{Containers: true, Modules: cache.LoadsModule, Stored: true})
+	for e, err := in.Next(); err != io.EOF; e, err = in.Next() {
+		if require.NoError(t, err); e.Kind == rdb.KindBlock {
+			offsets = append(offsets, int(e.Offset))
+		}
+	}
+	return offsets
+}
+
+func TestADamagedDictionaryCostsNoOtherBlock(t *testing.T) {
+	const rows = 3000
+	file, most := snapshotInBlocks(t, rows)
+	require.Less(t, most, rows/2)
+	all, _, _ := recovered(t, file)
+	for _, offset := range blockOffsets(t, file)[:3] {
+		broken := damaged(file, offset+100, 0xff, 0xff)
+		standard, _, _ := converted(t, broken)
+		for _, snapshot := range [][]byte{broken, standard} {
+			rest, _, problems := recovered(t, snapshot)
+			require.GreaterOrEqual(t, len(rest), rows-most, problems)
+			for key, value := range rest {
+				require.Equal(t, all[key], value, key)
+			}
+		}
 	}
 }

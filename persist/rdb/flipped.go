@@ -1,17 +1,14 @@
 package rdb
 
-import (
-	"io"
-	"math/bits"
-)
+import "io"
 
-// FlippedBit finds the single bit that, if flipped, would make the checksum at the end of file correct. It returns the
-// byte offset and a bit mask, which is 0 if there is no such bit. Other kinds of corruption are mistaken for a flipped
-// bit with a probability of 2^-64 per bit in the file.
+// FlippedBits finds the bits of a single byte that, if flipped, would make the checksum at the end of file correct. It
+// returns the byte's offset and a bit mask, which is 0 if there is no such byte. Other kinds of corruption are mistaken
+// for this one with a probability of 2^-56 per byte in the file.
 //
 // The CRC of an intact file, including its trailing checksum, is 0, and CRCs are linear. The CRC of a corrupt file is
 // therefore the CRC of the error pattern alone, and running it backwards leads to the error's position.
-func FlippedBit(file io.Reader) (offset int64, mask byte, err error) {
+func FlippedBits(file io.Reader) (offset int64, mask byte, err error) {
 	w := NewWriter(io.Discard, true)
 	size, err := io.Copy(w, file)
 	if err != nil {
@@ -20,7 +17,7 @@ func FlippedBit(file io.Reader) (offset int64, mask byte, err error) {
 	back := backwardTable()
 	for sum, at := w.sum, size-1; sum != 0 && at >= 0; at-- {
 		sum = sum<<8 ^ back[sum>>56]
-		if sum < 256 && bits.OnesCount64(sum) == 1 {
+		if sum < 256 {
 			return at, byte(sum), nil
 		}
 	}

@@ -24,6 +24,7 @@ const (
 	Placement
 	Model
 	History
+	Spare
 )
 
 // Limits of the format. They bound the memory and the time that one block can demand.
@@ -98,6 +99,9 @@ func (r *Reader) Block(value []byte) (b Block, err error) {
 	b.Body = in.Rest
 	if in.Bad || len(b.Dictionaries) > maxDictionaries || b.Kind != Records && b.Count > 0 {
 		return Block{}, errLength
+	}
+	if b.Kind == Spare {
+		r.useSpare(b.Body)
 	}
 	return b, nil
 }

@@ -40,7 +40,7 @@
 // block is an item of type rdb.TypeBlock, with an empty key and a CRC-32C. Its keys belong to one shard and one
 // database, and are in the order of the writer's hash table. The loader passes it to a shard actor without parsing it.
 // The database and the origin marks of the keys come from the preceding RDB fields, as they do for any item. A snapshot
-// has only blocks of Records.
+// has only blocks of the kinds Records and Spare.
 //
 //	block       | head | BlockVersion | kind | shards | shard | policy | number of records | body |
 //
@@ -52,6 +52,7 @@
 //	Placement   | hash key (16) |                                       the first block of a dump
 //	Model       | counts | age (2) | age (2) | ...                      one age for each step of lhd.Turnover
 //	History     | hash mark (8) | all slots (4) | first slot (4) | slot (4) | slot (4) | ...
+//	Spare       | n | dictionary |                                      a second copy of the nth dictionary
 //
 // Numbers with a size are little-endian. A field with a question mark is present if one of its flags is set. The head
 // has one reference for each number that a record can give as its dictionary. [Block] and [Record] explain the other

@@ -21,6 +21,7 @@ const Version = 1
 type Writer struct {
 	numbers map[*dictcodec.Dictionary]int
 	head    []byte
+	single  []*dictcodec.Dictionary // are in the file only once so far; see NextSpare
 }
 
 // Head returns the head for pieces with these dictionaries. It is valid until the next call.
@@ -35,7 +36,7 @@ func (w *Writer) Head(dictionaries []*dictcodec.Dictionary) []byte {
 			continue
 		}
 		number, text := len(w.numbers), d.Append(nil)
-		w.numbers[d] = number
+		w.numbers[d], w.single = number, append(w.single, d)
 		b = binary.AppendUvarint(b, uint64(number))
 		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 	}
@@ -89,7 +90,7 @@ const maxSkipped = 256
 // values that need a dictionary that the skipped item defined.
 func (r *Reader) Skip() { r.gap = maxSkipped }
 
-// define adds the file's next dictionary.
+// define sets one of the file's dictionaries.
 func (r *Reader) define(number int, text []byte) (err error) {
 	sum := sha256.Sum256(text)
 	d := r.known[sum].Value()
@@ -100,7 +101,7 @@ func (r *Reader) define(number int, text []byte) (err error) {
 		r.makeKnown()
 		r.known[sum] = weak.Make(d)
 	}
-	r.inFile = append(r.inFile, make([]*dictcodec.Dictionary, number-len(r.inFile))...)
+	r.inFile = append(r.inFile, make([]*dictcodec.Dictionary, max(0, number-len(r.inFile)))...)
 	r.inFile[number-1] = d
 	return nil
 }
