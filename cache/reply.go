@@ -88,7 +88,7 @@ const pickSamples = 1024
 // expectPicks announces a reply of n elements, each chosen at random among those of a container. visit appends one of them to c.Reply.
 func expectPicks(c *Call, n, size int, visit func(rank, n int)) {
 	reply, samples, sum := c.Reply, min(size, pickSamples), 0.0
-	c.Reply = &resp.Reply{Proto: reply.Proto}
+	c.Reply = &resp.Reply{Proto: reply.Proto, ShortDoubles: reply.ShortDoubles}
 	for i := range samples {
 		visit(i*size/samples, 1)
 		sum += float64(c.Reply.Held())

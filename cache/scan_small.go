@@ -55,7 +55,7 @@ func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 	if !pages && !c.scansAlike() {
 		return false
 	}
-	page, next := it.hashedElements(), uint64(0)
+	page, next := it.hashedElements(c.Reply), uint64(0)
 	for _, element := range page {
 		s.examined(c, len(element.name)/bytesPerWork)
 	}
@@ -78,8 +78,8 @@ func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 	return true
 }
 
-// hashedElements returns the container's elements in their normal iteration order.
-func (it item) hashedElements() []hashedElement {
+// hashedElements returns the container's elements in their normal iteration order, for the given reply.
+func (it item) hashedElements(reply *resp.Reply) []hashedElement {
 	v := it.container()
 	all := make([]hashedElement, 0, v.Len())
 	var copies keeper
@@ -92,7 +92,7 @@ func (it item) hashedElements() []hashedElement {
 	it.row().each(&v, 0, v.Len(), func(e *rdb.Element) bool {
 		element := hashedElement{elementHash(e.Text), lasting(e.Text), lasting(e.Value)}
 		if it.kind() == KindSortedSet {
-			element.position, element.value = uint32(hash(e.Text, it.d.st.indexKey)), resp.AppendDouble(nil, e.Score)
+			element.position, element.value = uint32(hash(e.Text, it.d.st.indexKey)), reply.AppendDouble(nil, e.Score)
 		}
 		all = append(all, element)
 		return true

@@ -430,7 +430,7 @@ func runZScan(s *Space, c *Call) {
 		c.Reply.Bulk(member)
 		e.found++
 		if !e.namesOnly {
-			c.Reply.Bulk(resp.AppendDouble(text[:0], score))
+			c.Reply.Bulk(c.Reply.AppendDouble(text[:0], score))
 			e.found++
 		}
 	}

@@ -91,14 +91,25 @@ func appendLine(dst []byte, s string) []byte {
 	return append(dst, '\r', '\n')
 }
 
-// AppendDouble appends f in the format of Redis 7.2 and later: the shortest digits that read back as f, with an
-// exponent only if the number would be long without it. It appends no type byte and no line end.
+// AppendDouble appends f in the format of Redis 8.8. A whole number up to 2^62 has all of its digits. Any other number
+// has the shortest digits that read back as f, with an exponent only if it would be long without one. It appends no
+// type byte and no line end.
 //
-//	3  0.1  1e+17  1.5e-9  -0  inf  -inf  nan
+//	3  0.1  100000000000000000  1e+19  1.5e-9  -0  inf  -inf  nan
 //
-// Source: src/util.c (d2string), deps/fpconv/fpconv_dtoa.c (emit_digits).
-func AppendDouble(dst []byte, f float64) []byte {
-	const exact = 1 << 52
+// Source: src/util.c (d2string, double2ll), deps/fpconv/fpconv_dtoa.c (emit_digits).
+func AppendDouble(dst []byte, f float64) []byte { return appendDouble(dst, f, 1<<62) }
+
+// AppendDouble is like the function AppendDouble, but respects ShortDoubles.
+func (r *Reply) AppendDouble(dst []byte, f float64) []byte {
+	if r.ShortDoubles {
+		return appendDouble(dst, f, 1<<52-1)
+	}
+	return AppendDouble(dst, f)
+}
+
+// appendDouble implements AppendDouble. exact is the largest whole number that has all of its digits.
+func appendDouble(dst []byte, f, exact float64) []byte {
 	switch {
 	case f != f:
 		return append(dst, "nan"...)
@@ -108,7 +119,7 @@ func AppendDouble(dst []byte, f float64) []byte {
 		return append(dst, "-inf"...)
 	case f == 0 && math.Signbit(f):
 		return append(dst, "-0"...)
-	case f > -exact && f < exact && f == float64(int64(f)):
+	case math.Abs(f) <= exact && f == float64(int64(f)):
 		return strconv.AppendInt(dst, int64(f), 10)
 	case math.Abs(f) >= 1e-3 && math.Abs(f) < 1e4: // these never have an exponent
 		return strconv.AppendFloat(dst, f, 'f', -1, 64)

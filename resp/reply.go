@@ -23,6 +23,10 @@ type Reply struct {
 	crowded bool    // the replies have exceeded Shared.Room, and are still long
 	suspect bool    // over or crowded may be set; with one flag, End is inlined
 
+	// ShortDoubles gives whole numbers from 2^52 on only the digits that identify them, as in 1e+16. The scripts in old
+	// log entries have seen them this way.
+	ShortDoubles bool
+
 	from   int    // start of the last part in Buf
 	parts  []part // the earlier parts, in order
 	length int    // total length of parts
@@ -45,10 +49,11 @@ func (r *Reply) Len() int { return r.length + len(r.Buf) - r.from }
 // Held returns the number of bytes in the buffers of the reply. It does not count values that were not copied.
 func (r *Reply) Held() int { return r.held + len(r.Buf) }
 
-// Swap exchanges the contents and the memory of two replies. Each keeps its Proto and Bounds.
+// Swap exchanges the contents and the memory of two replies. Each keeps its Proto, ShortDoubles and Bounds.
 func (r *Reply) Swap(o *Reply) {
 	*r, *o = *o, *r
 	r.Proto, o.Proto = o.Proto, r.Proto
+	r.ShortDoubles, o.ShortDoubles = o.ShortDoubles, r.ShortDoubles
 	r.Bounds, o.Bounds = o.Bounds, r.Bounds
 }
 
@@ -207,11 +212,11 @@ func (r *Reply) Attribute(n int) { r.header('|', n) }
 func (r *Reply) Double(f float64) {
 	if r.Proto == 3 {
 		r.need(2 * headBytes)
-		r.Buf = append(AppendDouble(append(r.Buf, ','), f), '\r', '\n')
+		r.Buf = append(r.AppendDouble(append(r.Buf, ','), f), '\r', '\n')
 		return
 	}
 	var tmp [32]byte
-	r.Bulk(AppendDouble(tmp[:0], f))
+	r.Bulk(r.AppendDouble(tmp[:0], f))
 }
 
 // BigNumber appends an integer of any size, given by its decimal digits: as a bulk string, in RESP3 as `(digits`.

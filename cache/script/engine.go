@@ -225,12 +225,16 @@ func (e *Engine) release() {
 
 const maxKept = 1 << 10 // arguments and keys of the largest command whose memory is used again
 
+// wholeScoresLevel is the feature level from which a script sees all digits of a score from 2^52 to 2^62.
+const wholeScoresLevel = 13
+
 // run runs a script for a call, and appends its reply.
 func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, arguments [][]byte) {
 	if e.state == nil {
 		e.start()
 	}
 	e.showVersion(!c.Below(versionLevel))
+	e.reply.ShortDoubles = c.Below(wholeScoresLevel)
 	e.space, e.call, e.calls, e.db, e.reads = space, c, 0, c.DB, c.Cmd.Flags&cache.ReadOnly != 0 || script.flags&noWrites != 0
 	e.marks = c.Marks&^cache.Remembers | cache.Scripted | cache.Unlimited // see admitWrite
 	e.logged = e.logged && !e.reads

@@ -42,8 +42,6 @@ func appendValueReply(dst []byte, v float64, proto int8) []byte {
 	case ok:
 	case proto != 3:
 		dst = appendValue(dst, v)
-	case 1<<52 <= math.Abs(v) && math.Abs(v) <= 1<<62: // Redis 8.8 writes all digits of these whole numbers
-		dst = strconv.AppendInt(dst, int64(v), 10)
 	default:
 		dst = resp.AppendDouble(dst, v)
 	}
