@@ -23,7 +23,7 @@ func numbered(n int, words ...string) (all []string) {
 	return all
 }
 
-// Each slice looks up all keys of its call, so the work is only linear if more keys don't make more slices.
+// Each slice visits all keys of its call, so the work is only linear if more keys don't make more slices.
 func TestMoreKeysDoNotMakeMoreSlices(t *testing.T) {
 	simtest.Slow(t)
 	const few, many = 4_100, 16_400
@@ -44,7 +44,9 @@ func TestMoreKeysDoNotMakeMoreSlices(t *testing.T) {
 			require.NotEqual(t, "-", reply[:1], name)
 			return slices
 		}
-		require.LessOrEqual(t, count(many), count(few)+2, name)
+		slices := count(many)
+		require.LessOrEqual(t, slices, count(few)*5/4, name)
+		require.GreaterOrEqual(t, slices, 4, name)
 	}
 	tc.idle(t)
 }

@@ -38,8 +38,7 @@ func (s *Space) prepare(b *Batch, watch *stopwatch) (ready bool) {
 			continue
 		}
 		if c.Job == nil {
-			exist, elements := s.sizeOf(c)
-			if !s.isLong(c, elements) {
+			if !s.isLong(c) {
 				continue
 			}
 			if p.long == mostPrepared {
@@ -50,12 +49,12 @@ func (s *Space) prepare(b *Batch, watch *stopwatch) (ready bool) {
 				c.Reply = &b.Reply
 			}
 			s.beginJob(c)
-			c.Job.exist, c.Job.prepares = exist, true
+			c.Job.prepares = true
 			if u := &c.Job.claim; u.total != 0 {
 				u.total = max(u.total/preparedPart-p.taken, 1)
 			}
 		}
-		if j := c.Job; !j.ready && !j.ended && !s.inVain(c) {
+		if j := c.Job; !j.ready && !j.ended && !c.inVain() {
 			watch.start()
 			s.runSlice(c)
 			s.settle(c.Keys)
