@@ -73,8 +73,9 @@ func runLabelQuery(s *Space, c *Call, readable func(key []byte) bool) {
 		c.Reply.Error(err.Error())
 		return
 	}
-	if exports := s.stores[0].exports; c.Marks&Scripted == 0 && exports != nil {
-		q.FitInto(exports.Room())
+	if c.Marks&Scripted == 0 && s.stores[0].exports != nil {
+		q.DrawFrom(s.LabelMemory())
+		defer q.Release()
 	} else if bound, spare := c.budget(); bound != 0 { // unlike the free memory, this is the same on all replicas
 		q.FitInto(bound.Bytes() + spareOf(spare))
 	}
@@ -90,6 +91,15 @@ func runLabelQuery(s *Space, c *Call, readable func(key []byte) bool) {
 		q.Reply(c.Reply)
 	}
 }
+
+// LabelMemory returns the memory that all label queries share with the exports; see LimitExports. It is safe for
+// concurrent use.
+func (s *Space) LabelMemory() labelquery.Memory { return labelMemory{s.stores[0].exports} }
+
+type labelMemory struct{ exports *ExportMemory }
+
+func (m labelMemory) Reserve(bytes int64) bool { return m.exports.reserve(bytes) }
+func (m labelMemory) Release(bytes int64)      { m.exports.release(bytes) }
 
 // LabelQuery is a running TS.QUERYINDEX, TS.MGET, TS.MRANGE or TS.MREVRANGE. A sharded cluster runs one for each shard
 // actor, and merges their results.

@@ -202,3 +202,27 @@ func TestALabelQueryFitsIntoTheFreeMemory(t *testing.T) {
 	assert.Empty(t, tc.decoded("TS.MRANGE - + AGGREGATION sum 100 EMPTY FILTER kind=load").Err())
 	assert.Contains(t, tc.decoded("TS.MRANGE - + AGGREGATION sum 1 EMPTY FILTER kind=load").Err(), "OOM")
 }
+
+func TestConcurrentLabelQueriesShareTheFreeMemory(t *testing.T) {
+	tc := newTestClient(t)
+	tc.mustDo("TS.ADD a 0 1 LABELS kind load;TS.ADD a 50000 1")
+	tc.limitExports(5 << 20) // enough for one query
+	const query = "TS.MRANGE - + AGGREGATION sum 1 EMPTY FILTER kind=load"
+	for _, abandons := range []bool{false, true} {
+		first, memory := tc.batch(strings.Fields(query)...), tc.all.stores[0].exports
+		for memory.reserved.Load() < 3<<20 {
+			tc.all.Run(first)
+			require.NotNil(t, first.First, "the query has ended without its share")
+		}
+		assert.Contains(t, tc.decoded(query).Err(), "OOM")
+		assert.Empty(t, tc.decoded("TS.MGET FILTER kind=load").Err())
+		if abandons {
+			first.Abandon()
+		}
+		for first.First != nil {
+			tc.all.Run(first)
+		}
+		assert.Equal(t, !abandons, first.Reply.Len() > 500_000)
+		assert.Zero(t, memory.reserved.Load())
+	}
+}

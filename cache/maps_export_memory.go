@@ -8,8 +8,8 @@ import (
 )
 
 // ExportMemory limits the working memory of all running conversions to Redis's form; see module.MapType.SaveBytes. The
-// graph of a vector set can be several times larger than the set. It is safe for concurrent use. A nil *ExportMemory
-// has no limit.
+// graph of a vector set can be several times larger than the set. The results of label queries count toward the same
+// limit. It is safe for concurrent use. A nil *ExportMemory has no limit.
 type ExportMemory struct {
 	// Room returns the limit.
 	Room func() int64

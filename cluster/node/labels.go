@@ -94,7 +94,7 @@ func (r *labelRequest) gather(c *Client, shards []int, forPeer bool, write func(
 		reply(indexset.Refusal(err.Error()), nil)
 		return
 	}
-	merged.FitInto(n.memory.sheet().RoomForExports())
+	merged.DrawFrom(n.all.LabelMemory())
 	round, began := c.work.round, n.sys.Elapsed()
 	r.life = c.watchQuery()
 	s := &scatterGather{node: n, part: r.part, scan: r.scan, merge: merged.Merge, life: r.life, forPeer: forPeer}
@@ -104,11 +104,13 @@ func (r *labelRequest) gather(c *Client, shards []int, forPeer bool, write func(
 			err = indexset.Refusal(merged.Fault())
 		}
 		if err != nil {
+			merged.Release()
 			reply(err, nil)
 			return
 		}
 		out := &resp.Reply{Proto: c.proto()}
 		work.run(func() { write(merged, out) }, n.holdNodeAfterInput, func() {
+			merged.Release()
 			reply(nil, func(to *resp.Reply) {
 				to.Take(out)
 				round.Spend(n.sys.Elapsed() - began) // for SLOWLOG
@@ -149,7 +151,7 @@ func (r *labelRequest) scanConfirmed(a *shardActor, numbers []int, shards []read
 		done(nil, stopped)
 		return
 	}
-	q.FitInto(n.memory.sheet().RoomForExports())
+	q.DrawFrom(n.all.LabelMemory())
 	resume := func(next func()) {
 		a.scheduleAfterInput(func() {
 			if !mayContinue() {
@@ -164,6 +166,7 @@ func (r *labelRequest) scanConfirmed(a *shardActor, numbers []int, shards []read
 		partial = q.Partial()
 	}
 	work.run(scan, resume, func() {
+		q.Release() // the merged result reserves its own memory
 		switch {
 		case stopped != nil:
 			done(nil, stopped)

@@ -55,8 +55,11 @@ type Result struct {
 	chunks [][]byte // encoded records
 	stored int      // records from Add
 	bytes  int
-	limit  int // at most MaxBytes; see FitInto
 	fault  string
+
+	limit    int    // the bytes for which there is memory
+	memory   Memory // raises the limit; may be nil
+	reserved int64  // in memory
 
 	body resp.Reply // of the record that is being added
 	rows timeseries.Rows
@@ -67,11 +70,11 @@ func NewResult(q *Query, proto int8, pause module.Pause) *Result {
 	return &Result{Pause: pause, q: q, limit: MaxBytes, body: resp.Reply{Proto: proto}}
 }
 
-// FitInto lowers the limit to suit the free memory. Besides the records, a query needs its rows, the reply and garbage.
-func (r *Result) FitInto(free int64) { r.limit = int(min(free/4, MaxBytes)) }
-
 // Fail makes the result an error, unless it is one already.
-func (r *Result) Fail(text string) { r.fault, r.chunks = cmp.Or(r.fault, text), nil }
+func (r *Result) Fail(text string) {
+	r.fault, r.chunks = cmp.Or(r.fault, text), nil
+	r.Release()
+}
 
 // Fault returns the text of the error, or "".
 func (r *Result) Fault() string { return r.fault }
@@ -80,7 +83,7 @@ func (r *Result) Fault() string { return r.fault }
 func (r *Result) fits(bytes int) bool {
 	if r.bytes+bytes > MaxBytes {
 		r.Fail(errTooLarge)
-	} else if r.bytes+bytes > r.limit {
+	} else if r.fault == "" && r.bytes+bytes > r.limit && !r.raiseLimit(r.bytes+bytes) {
 		r.Fail(errNoMemory)
 	}
 	return r.fault == ""
