@@ -67,9 +67,9 @@ func (c *Cursor) replyPage(r *resp.Reply, rows []*aggregate.Row) {
 	}
 }
 
-// replyHybrid appends the reply of FT.HYBRID.
-func (c *Cursor) replyHybrid(r *resp.Reply, took time.Duration) {
-	replyPairs(r, []pair{
+// hybridPairs returns the reply of FT.HYBRID.
+func (c *Cursor) hybridPairs(took time.Duration) []pair {
+	return []pair{
 		integerPair("total_results", c.total),
 		{"results", func(r *resp.Reply) {
 			r.Array(len(c.rows))
@@ -79,7 +79,7 @@ func (c *Cursor) replyHybrid(r *resp.Reply, took time.Duration) {
 		}},
 		listPair("warnings", nil),
 		numberPair("execution_time", float64(took)/float64(time.Millisecond)),
-	})
+	}
 }
 
 func (c *Cursor) replyRow(r *resp.Reply, row *aggregate.Row) {

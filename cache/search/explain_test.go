@@ -57,6 +57,16 @@ func TestProfileAddsCountsToTheUsualReply(t *testing.T) {
 	}
 }
 
+func TestProfileOfAHybridSearchDescribesBothSearches(t *testing.T) {
+	const query = "SEARCH;cat;VSIM;@v;$p;PARAMS;2;p;ab"
+	f := newFixture(t)
+	reply := f.answer(t, "FT.PROFILE;i;HYBRID;QUERY;"+query, (*Search).Partial)
+	require.Len(t, reply.List, 9, reply.String())
+	assert.Equal(t, f.answer(t, "FT.HYBRID;i;"+query, (*Search).Partial).List[:7], reply.List[:7])
+	assert.Regexp(t, `^\[\+Shards \[\[\+SEARCH .*"TEXT".*operations :1\].*\+VSIM .*"VECTOR".*\+Coordinator .*"Pipeline"`,
+		reply.List[8].String())
+}
+
 func TestTheTimeoutOfAQueryOverridesTheUsualOne(t *testing.T) {
 	f := newFixture(t)
 	for command, want := range map[string]time.Duration{

@@ -15,12 +15,14 @@ func (c *command) parseProfile(a *arguments, q *request) {
 	kind := a.keyword("FT.PROFILE")
 	a.take("LIMITED")
 	switch {
-	case kind != "SEARCH" && kind != "AGGREGATE":
-		a.fail("FT.PROFILE needs SEARCH or AGGREGATE after the name of the index")
+	case kind != "SEARCH" && kind != "AGGREGATE" && kind != "HYBRID":
+		a.fail("FT.PROFILE needs SEARCH, AGGREGATE or HYBRID after the name of the index")
 	case !a.take("QUERY"):
 		a.fail("FT.PROFILE needs QUERY before the query")
 	case kind == "SEARCH":
 		q.parseSearch(a)
+	case kind == "HYBRID":
+		c.parseHybrid(a, q)
 	default:
 		c.parseAggregate(a, q)
 	}
@@ -30,6 +32,10 @@ func (c *command) parseProfile(a *arguments, q *request) {
 }
 
 func (q *Query) replyProfile(r *resp.Reply, took time.Duration) {
+	if q.command.fusion != nil {
+		q.replyHybridProfile(r, took)
+		return
+	}
 	results := pair{"Results", func(r *resp.Reply) { q.replyResults(r, took) }}
 	profile := mapPair("Profile", mapsPair("Shards", q.profile(took)), mapPair("Coordinator"))
 	if r.Proto == 3 {
@@ -41,28 +47,63 @@ func (q *Query) replyProfile(r *resp.Reply, took time.Duration) {
 	profile.value(r)
 }
 
+// replyHybridProfile appends the reply of FT.HYBRID with the profile as its last element, which has no name in RESP2.
+// The two searches are not timed separately.
+func (q *Query) replyHybridProfile(r *resp.Reply, took time.Duration) {
+	shard := []pair{
+		mapPair("SEARCH", mapPair("Iterators profile", q.searches[byText].rootIterator()...)),
+		mapPair("VSIM", mapPair("Iterators profile", q.searches[byVector].rootIterator()...)),
+	}
+	found := q.searches[byText].result.total + q.searches[byVector].result.total
+	coordinator := append(q.profileHead(took), q.stages(took, found))
+	results := q.rows.hybridPairs(took)
+	profile := mapPair("Profile", mapsPair("Shards", shard), mapPair("Coordinator", coordinator...))
+	if r.Proto == 3 {
+		replyPairs(r, append(results, profile))
+		return
+	}
+	r.Array(2*len(results) + 1)
+	for _, p := range results {
+		r.Simple(p.name)
+		p.value(r)
+	}
+	profile.value(r)
+}
+
 func (q *Query) profile(took time.Duration) []pair {
-	s, searching := q.current(), q.Searched-q.Parsed
-	stage := func(name string, took time.Duration, results int) []pair {
-		return []pair{textPair("Type", name), millisPair("Time", took), integerPair("Results processed", results)}
-	}
-	stages := [][]pair{stage("Index", searching, s.result.total)}
-	if q.rows != nil {
-		stages = append(stages, stage("Pipeline", took-q.Searched, len(q.rows.rows)))
-	}
-	root := iterator(s.q.root)
-	if s.q.knn != none {
-		root = []pair{textPair("Type", "VECTOR"), mapPair("Child iterator", root...)}
-	}
-	root = append(root, millisPair("Time", searching), integerPair("Number of reading operations", s.result.tested))
+	s := q.current()
+	root := s.rootIterator(millisPair("Time", q.Searched-q.Parsed))
+	return append(q.profileHead(took), mapPair("Iterators profile", root...), q.stages(took, s.result.total))
+}
+
+func (q *Query) profileHead(took time.Duration) []pair {
 	return []pair{
 		millisPair("Total profile time", took),
 		millisPair("Parsing time", q.Parsed),
 		millisPair("Pipeline creation time", 0), // part of parsing
 		listPair("Warning", []string{"None"}),
-		mapPair("Iterators profile", root...),
-		mapsPair("Result processors profile", stages...),
 	}
+}
+
+// stages describes the search, which has found some documents, and the steps that follow it.
+func (q *Query) stages(took time.Duration, found int) pair {
+	stage := func(name string, took time.Duration, results int) []pair {
+		return []pair{textPair("Type", name), millisPair("Time", took), integerPair("Results processed", results)}
+	}
+	stages := [][]pair{stage("Index", q.Searched-q.Parsed, found)}
+	if q.rows != nil {
+		stages = append(stages, stage("Pipeline", took-q.Searched, len(q.rows.rows)))
+	}
+	return mapsPair("Result processors profile", stages...)
+}
+
+// rootIterator describes the whole query. The figures come before the number of documents that it has tested.
+func (s *Search) rootIterator(figures ...pair) []pair {
+	root := iterator(s.q.root)
+	if s.q.knn != none {
+		root = []pair{textPair("Type", "VECTOR"), mapPair("Child iterator", root...)}
+	}
+	return append(append(root, figures...), integerPair("Number of reading operations", s.result.tested))
 }
 
 // iteratorTypes holds Redis's name for each operator.

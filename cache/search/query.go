@@ -325,7 +325,7 @@ func (q *Query) replyResults(r *resp.Reply, took time.Duration) {
 	case s.q.listsTags:
 		q.command.table.replyTags(r, q.rows.rows)
 	case q.command.fusion != nil:
-		q.rows.replyHybrid(r, took)
+		replyPairs(r, q.rows.hybridPairs(took))
 	default:
 		q.rows.replyPage(r, q.rows.rows)
 	}

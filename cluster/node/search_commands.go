@@ -332,7 +332,7 @@ var searchCommands = []command{
 	queryRow(ftSearch, cache.Command{Name: "ft.profile", Level: level.Explain,
 		Complexity: "O(N) where N is the number of matching keys", Traits: trait.AllShards | trait.TakesDialect,
 		Summary: "Runs a search or an aggregation, and reports its time and the number of keys that it tested.",
-		Syntax:  "index:string <SEARCH|AGGREGATE> [LIMITED] QUERY query:string [option:string [option:string ...]]"}),
+		Syntax:  "index:string <SEARCH|AGGREGATE|HYBRID> [LIMITED] QUERY query:string [option:string [option:string ...]]"}),
 	queryRow(ftSearch, cache.Command{Name: "ft.search", Complexity: "O(N) where N is the number of matching keys",
 		Summary: "Returns the keys of an index that match a query, with their contents.",
 		Traits:  trait.AllShards | trait.TakesDialect,
@@ -395,6 +395,9 @@ func withDialect(cfg *config.Config, cmd *cache.Command, args [][]byte) [][]byte
 	}
 	options := 3
 	if cmd.Name == "ft.profile" { // the query follows QUERY
+		if cache.Is(args[2], "hybrid") { // it has only one dialect
+			return args
+		}
 		options += slices.IndexFunc(args[2:], func(arg []byte) bool { return cache.Is(arg, "query") }) + 1
 	}
 	if options > len(args) {

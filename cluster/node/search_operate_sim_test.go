@@ -57,6 +57,7 @@ func TestExplainAndProfileUseTheDefaultDialect(t *testing.T) {
 			FT.PROFILE i SEARCH QUERY -milk,tea NOCONTENT => [[:1 "k"] [+Shards
 			FT.CONFIG SET DEFAULT_DIALECT 2 => +OK
 			FT.PROFILE i SEARCH LIMITED QUERY -milk,tea NOCONTENT => [[:0] [+Shards
+			FT.PROFILE i HYBRID QUERY SEARCH tea VSIM @t $v => -ERR VSIM needs a VECTOR field
 			FT.PROFILE i SEARCH LIMITED QUERY => -ERR FT.SEARCH lacks an argument
 			MULTI => +OK
 			FT.EXPLAINCLI i -milk,tea => +QUEUED
