@@ -325,6 +325,10 @@ func (c *conn) left(fd uintptr) bool {
 	return c.park()
 }
 
+// halfClosedTime limits a long read whose client has ended its input right after the request. That client probably
+// waits for the reply, but it may also be one with a very short timeout. The tests change this limit.
+var halfClosedTime = 10 * time.Second
+
 // probe reports whether the client has ended the connection. The node calls it from another goroutine while the driver
 // waits for a round: see node.Client.OnProbe.
 func (c *conn) probe() (ended bool) {

@@ -17,6 +17,7 @@ func (n *testNode) addVectors(t *testing.T, count int) {
 }
 
 func TestASlowDumpEndsWhenItsClientIsGone(t *testing.T) {
+	takeHalfCloseForGone(t)
 	n := startNode(t, "tcp")
 	n.addVectors(t, 20_001)
 	c := n.dial()

@@ -39,10 +39,29 @@ func TestASearchEndsAtItsTimeout(t *testing.T) {
 	assert.Equal(t, ":1\r\n", n.ask("DBSIZE"))
 }
 
+// takeHalfCloseForGone makes the test's nodes cancel long reads at the end of input, so that the client sees the error.
+func takeHalfCloseForGone(t *testing.T) {
+	usual := halfClosedTime
+	halfClosedTime = 0
+	t.Cleanup(func() { halfClosedTime = usual })
+}
+
 func TestASearchEndsWhenItsClientIsGone(t *testing.T) {
+	takeHalfCloseForGone(t)
 	n, query := startWithSlowSearch(t)
 	c, search := n.dial(), resp.AppendCommandString(nil, "FT.SEARCH", "docs", query)
 	c.send(strings.Repeat(string(search), 2) + "PING\r\n")
 	c.closeWrite()
 	assert.Regexp(t, `^(-ERR the search was canceled.*\r\n){2}\+PONG\r\n$`, c.rest())
+}
+
+func TestASearchContinuesAfterItsClientHasHalfClosed(t *testing.T) {
+	n, query := startWithSlowSearch(t)
+	n.server.mu.Lock() // the server reads nothing until the input has ended
+	c := n.dial()
+	c.send(request("FT.SEARCH", "docs", query, "TIMEOUT", "250"))
+	c.send(request("FT.SEARCH", "docs", "abcdefgh", "LIMIT", "0", "0"))
+	c.closeWrite()
+	n.server.mu.Unlock()
+	assert.Regexp(t, `^-Timeout limit was reached.*\r\n\*1\r\n:1000\r\n$`, c.rest())
 }

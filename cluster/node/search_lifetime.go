@@ -9,14 +9,9 @@ import (
 	"duva/cluster/node/indexset"
 )
 
-const (
-	// lifetimeTick is how often the node actor checks the running queries. Shard actors also check a query's deadline
-	// before each slice, so the tick only matters while a query waits for another node.
-	lifetimeTick = 10 * time.Millisecond
-	// probePeriod is how often a query checks that its client is still connected. Most queries end before the first
-	// check, and so cost no system call.
-	probePeriod = 100 * time.Millisecond
-)
+// lifetimeTick is how often the node actor checks the running queries. Shard actors also check a query's deadline
+// before each slice, so the tick only matters while a query waits for another node.
+const lifetimeTick = 10 * time.Millisecond
 
 // errAbandoned reaches only a client that has closed just the sending side of its connection.
 const errAbandoned indexset.Refusal = "ERR the search was canceled because its connection was closed: " +
@@ -31,7 +26,7 @@ type lifetime struct {
 	client    *Client
 	place     int           // index in lifetimes.running
 	deadline  time.Duration // by actor.System.Elapsed; 0 if there is no timeout
-	nextProbe time.Duration
+	departure departure
 	abandoned atomic.Bool
 	cancels   []func(reason error) // see onExpiry
 }
@@ -43,26 +38,10 @@ type lifetimes struct {
 	ticking bool // a call to tick is scheduled
 }
 
-// OnProbe sets the function that reports whether the client has closed its connection. The node actor calls it while
-// the driver waits for a long query, and Emit may call it too. It must be set before the client's first round.
-func (c *Client) OnProbe(hungUp func() bool) { c.hungUp = hungUp }
-
-// cancels reports whether a long reply must be given up because the client has left. It probes the connection at every
-// 256th step, which is about every 50 ms.
-func (c *Client) cancels(rest *cache.Remainder) bool {
-	if !rest.Cancelable() {
-		return false
-	}
-	c.unprobed++
-	return c.unprobed == 0 && c.isGone()
-}
-
-func (c *Client) isGone() bool { return c.DisconnectReason() != "" || c.hungUp != nil && c.hungUp() }
-
 // watchQuery starts the lifetime of the client's query, without a timeout. The caller must call end before it replies.
 func (c *Client) watchQuery() *lifetime {
 	all := &c.node.indexes.lifetimes
-	l := &lifetime{client: c, place: len(all.running), nextProbe: c.node.sys.Elapsed() + probePeriod}
+	l := &lifetime{client: c, place: len(all.running), departure: c.newDeparture()}
 	l.abandoned.Store(c.abandons)
 	all.running = append(all.running, l)
 	all.tickLater()
@@ -99,12 +78,10 @@ func (l *lifetime) onExpiry(cancel func(reason error)) {
 }
 
 // check probes the connection if that is due, and cancels the query's requests to other nodes if it must stop.
-func (l *lifetime) check(now time.Duration) {
-	if c := l.client; now >= l.nextProbe {
-		l.nextProbe = now + probePeriod
-		c.abandons = c.abandons || c.isGone()
-		l.abandoned.Store(c.abandons)
-	}
+func (l *lifetime) check() {
+	c := l.client
+	c.abandons = c.abandons || c.hasLeft(&l.departure)
+	l.abandoned.Store(c.abandons)
 	if err := l.err(); err != nil {
 		cancels := l.cancels
 		l.cancels = nil
@@ -123,9 +100,8 @@ func (all *lifetimes) tickLater() {
 
 func (all *lifetimes) tick() {
 	all.ticking = false
-	now := all.node.sys.Elapsed()
 	for _, l := range slices.Clone(all.running) { // a canceled query may end at once
-		l.check(now)
+		l.check()
 	}
 	all.tickLater()
 }
