@@ -79,7 +79,7 @@ func (s *System) After(d time.Duration, f func()) {
 		s.sched.After(d, fire)
 		return
 	}
-	time.AfterFunc(d, fire)
+	time.AfterFunc(d, func() { growStack(0); fire() })
 }
 
 // StartPatiently calls Start after all other goroutines that can run have done so, those with readable sockets included: see
@@ -90,6 +90,7 @@ func (h *Hold) StartPatiently(s *System, run func(), on ...Token) {
 		return
 	}
 	go func() {
+		growStack(0)
 		s.Yield()
 		if !s.Stopped() {
 			h.Start(run, on...)
