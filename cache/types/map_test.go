@@ -41,6 +41,9 @@ func TestMapAgreesWithASlice(t *testing.T) { // types:T3
 		}
 		for range steps {
 			k, name := r.Uint64N(60), text(3)
+			if len(name) != 1 {
+				m.Expect([]uint64{k, k + 1})
+			}
 			i, there := place(k, name)
 			rank, ok := m.Rank(k, []byte(name))
 			require.Equal(t, i, rank)

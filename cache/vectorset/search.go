@@ -187,6 +187,7 @@ func (q *search) collect() {
 // measure implements vector.Query.Measure.
 func (q *search) measure(slots []uint32, distances []float32) {
 	const ahead = 512 // the CPU prefetches the rest of a record by itself
+	q.set.expectRecords(slots)
 	records := make([]record, 0, vector.Batch)
 	for _, slot := range slots {
 		var r record
@@ -202,6 +203,16 @@ func (q *search) measure(slots []uint32, distances []float32) {
 		}
 	}
 	q.work += lookupWork*len(slots)/2 + q.set.plainWork(len(slots))
+}
+
+// expectRecords prepares for reading the records in some slots, so that the cache misses for their pages overlap.
+func (s *set) expectRecords(slots []uint32) {
+	pages := make([]uint64, 0, vector.Batch)
+	for _, slot := range slots {
+		page, _ := s.locate(int(slot))
+		pages = append(pages, page)
+	}
+	s.m.Expect(pages)
 }
 
 // acceptSuggestion implements vector.Query.Accept.
