@@ -227,59 +227,109 @@ GLOBL toSign<>(SB), RODATA|NOPTR, $32
 	VPSLLVD toSign<>(SB), y, y \
 	VPAND   Y14, y, y
 
-// BUTTERFLY combines Y0 with its permutation in Y1. The lanes in the mask get the differences.
-#define BUTTERFLY(mask) \
-	VADDPS   Y0, Y1, Y2 \
-	VSUBPS   Y0, Y1, Y3 \
-	VBLENDPS $mask, Y3, Y2, Y0
+// PATTERNS sets Y14 to signBit. In Y9, Y10 and Y11, it sets the sign of each lane whose number has bit 0, 1 and 2.
+#define PATTERNS \
+	FILL(0x80000000, X14, Y14) \
+	FILL(0xaa, X9, Y9)         \
+	SIGNS(Y9)                  \
+	FILL(0xcc, X10, Y10)       \
+	SIGNS(Y10)                 \
+	FILL(0xf0, X11, Y11)       \
+	SIGNS(Y11)
+
+// WITHIN combines y with its permutation in Y8. The lanes whose sign bits are set in signs get the differences.
+#define WITHIN(y, signs) \
+	VXORPS signs, y, y \
+	VADDPS Y8, y, y
+
+// EIGHT loads the i-th eight components into y, and applies the three levels that stay within a register.
+#define EIGHT(i, y) \
+	VPBROADCASTB i(DI), y               \
+	SIGNS(y)                            \
+	VXORPS       (32*i)(SI)(AX*1), y, y \
+	VMULPS       Y13, y, y              \
+	VPERMILPS    $0xb1, y, Y8           \
+	WITHIN(y, Y9)                       \
+	VPERMILPS    $0x4e, y, Y8           \
+	WITHIN(y, Y10)                      \
+	VPERM2F128   $1, y, y, Y8           \
+	WITHIN(y, Y11)
+
+// BUTTERFLY replaces a and b with their sum and difference.
+#define BUTTERFLY(a, b) \
+	VMOVAPS a, Y8   \
+	VADDPS  b, a, a \
+	VSUBPS  b, Y8, b
+
+// STORE is like BUTTERFLY, but writes the results to low and high.
+#define STORE(a, b, low, high) \
+	BUTTERFLY(a, b) \
+	VMOVUPS a, low  \
+	VMOVUPS b, high
+
+// ACROSS combines the i-th eight components at SI and DI.
+#define ACROSS(i) \
+	VMOVUPS (32*i)(SI)(AX*1), Y0 \
+	VMOVUPS (32*i)(DI)(AX*1), Y1 \
+	STORE(Y0, Y1, (32*i)(SI)(AX*1), (32*i)(DI)(AX*1))
 
 TEXT ·hadamardAVX2(SB), NOSPLIT, $0-52
 	MOVQ         v_base+0(FP), SI
 	MOVQ         v_len+8(FP), CX
 	MOVQ         flips_base+24(FP), DI
 	VBROADCASTSS scale+48(FP), Y13
-	FILL(0x80000000, X14, Y14)
+	PATTERNS
 	SHLQ         $2, CX
 	XORL         AX, AX
 
-within: // the three levels that stay within a register
-	VPBROADCASTB (DI), Y0
-	SIGNS(Y0)
-	VXORPS       (SI)(AX*1), Y0, Y0
-	VMULPS       Y13, Y0, Y0
-	VPERMILPS    $0xb1, Y0, Y1
-	BUTTERFLY(0xaa)
-	VPERMILPS    $0x4e, Y0, Y1
-	BUTTERFLY(0xcc)
-	VPERM2F128   $1, Y0, Y0, Y1
-	BUTTERFLY(0xf0)
-	VMOVUPS      Y0, (SI)(AX*1)
-	INCQ         DI
-	ADDQ         $32, AX
-	CMPQ         AX, CX
-	JLT          within
-	MOVQ         $32, BX
+first: // the six levels that stay within 64 components
+	EIGHT(0, Y0)
+	EIGHT(1, Y1)
+	EIGHT(2, Y2)
+	EIGHT(3, Y3)
+	EIGHT(4, Y4)
+	EIGHT(5, Y5)
+	EIGHT(6, Y6)
+	EIGHT(7, Y7)
+	BUTTERFLY(Y0, Y1)
+	BUTTERFLY(Y2, Y3)
+	BUTTERFLY(Y4, Y5)
+	BUTTERFLY(Y6, Y7)
+	BUTTERFLY(Y0, Y2)
+	BUTTERFLY(Y1, Y3)
+	BUTTERFLY(Y4, Y6)
+	BUTTERFLY(Y5, Y7)
+	STORE(Y0, Y4, (SI)(AX*1), 128(SI)(AX*1))
+	STORE(Y1, Y5, 32(SI)(AX*1), 160(SI)(AX*1))
+	STORE(Y2, Y6, 64(SI)(AX*1), 192(SI)(AX*1))
+	STORE(Y3, Y7, 96(SI)(AX*1), 224(SI)(AX*1))
+	ADDQ $8, DI
+	ADDQ $256, AX
+	CMPQ AX, CX
+	JLT  first
+	MOVQ $256, BX
+	JMP  test
 
 level: // pairs components that are BX bytes apart
 	LEAQ (SI)(BX*1), DI
 	XORL AX, AX
 
 across:
-	VMOVUPS (SI)(AX*1), Y0
-	VMOVUPS (DI)(AX*1), Y1
-	VADDPS  Y1, Y0, Y2
-	VSUBPS  Y1, Y0, Y3
-	VMOVUPS Y2, (SI)(AX*1)
-	VMOVUPS Y3, (DI)(AX*1)
-	ADDQ    $32, AX
-	MOVQ    AX, DX
-	ANDQ    BX, DX // skips the second halves of the pairs
-	ADDQ    DX, AX
-	CMPQ    AX, CX
-	JLT     across
-	ADDQ    BX, BX
-	CMPQ    BX, CX
-	JLT     level
+	ACROSS(0)
+	ACROSS(1)
+	ACROSS(2)
+	ACROSS(3)
+	ADDQ $128, AX
+	MOVQ AX, DX
+	ANDQ BX, DX // skips the second halves of the pairs
+	ADDQ DX, AX
+	CMPQ AX, CX
+	JLT  across
+	ADDQ BX, BX
+
+test:
+	CMPQ BX, CX
+	JLT  level
 	VZEROUPPER
 	RET
 
@@ -465,13 +515,7 @@ TEXT ·tabulateAVX2(SB), NOSPLIT, $0-56
 	MOVQ         q_len+32(FP), CX
 	VBROADCASTSS scale+48(FP), Y12
 	VBROADCASTSS bias+52(FP), Y13
-	FILL(0x80000000, X14, Y14)
-	FILL(0xaa, X9, Y9)
-	SIGNS(Y9)
-	FILL(0xcc, X10, Y10)
-	SIGNS(Y10)
-	FILL(0xf0, X11, Y11)
-	SIGNS(Y11)
+	PATTERNS
 
 loop:
 	TERM(0, Y9)
