@@ -390,27 +390,30 @@ func (s *indexSource) Open(key []byte) search.Value {
 	return v
 }
 
-func (s *indexSource) Expect(keys [][]byte) {
+func (s *indexSource) Expect(keys [][]byte) { s.stage(keys) }
+
+func (s *indexSource) stage(keys [][]byte) []staged {
 	var w *stages
 	for _, key := range keys {
 		k := s.space.layout.Key(key)
 		w = &s.space.store(&k).stages
 		w.addKey(&s.space, 0, &k)
 	}
-	if w != nil {
-		w.walk()
+	if w == nil {
+		return nil
 	}
+	return w.walk()
 }
 
-// ExpectWhole loads a line from each memory page of the values, so that their TLB misses overlap.
+// ExpectWhole loads the start of each value, and a line from each of its memory pages, so that the TLB misses overlap.
 func (s *indexSource) ExpectWhole(keys [][]byte) {
 	const stride, maxBytes = 2 << 10, 16 << 10
-	s.Expect(keys)
-	for _, key := range keys {
-		k := s.space.layout.Key(key)
-		if it := s.space.locate(0, &k); it.ok() && !it.d.st.compressed(it.s) {
-			value := it.d.st.value(it.s)
-			for at := min(len(value), maxBytes) - 1; at > 0; at -= stride {
+	found := s.stage(keys)
+	for i := range found {
+		if e := &found[i]; !e.d.st.compressed(e.place) {
+			value := e.d.st.value(e.place)
+			prefetch.Slice(value[:min(len(value), stride)])
+			for at := min(len(value), maxBytes) - 1; at > stride; at -= stride {
 				prefetch.Value(&value[at])
 			}
 		}
