@@ -283,6 +283,7 @@ func (s *Search) advanceSpan(p *span) {
 	s.left -= lookupWork
 	entries := sc.index.postings[p.field].from(p.next)
 	n := sc.index.prefetch(entries, p.last)
+	s.prefetchShort(entries[:n])
 	for _, e := range entries[:n] {
 		s.visit(e.doc)
 		p.next = entryOf(e.key(), e.doc+1)

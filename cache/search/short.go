@@ -72,6 +72,20 @@ func (x *Index) copyShortVectors(r *Reader, doc uint32) {
 	}
 }
 
+// prefetchShort starts to load the short vectors that the search will measure if the documents match.
+func (s *Search) prefetchShort(entries []entry) {
+	if s.scan.short == none {
+		return
+	}
+	c := s.q.vectors[s.scan.short]
+	all := &s.scan.index.short[c.field]
+	for _, e := range entries {
+		if all.page(int(e.doc/pageDocs)) != nil {
+			prefetch.Slice(all.at(e.doc, len(c.vector)))
+		}
+	}
+}
+
 // advanceShort skips the next documents of a page that a clause on a short vector rules out, and visits the one that
 // follows them.
 func (s *Search) advanceShort(clause int) {
@@ -88,7 +102,7 @@ func (s *Search) advanceShort(clause int) {
 		doc := sc.next
 		sc.next++
 		s.left -= termWork + dim/2
-		if c.origin.Distance(page[int(doc%pageDocs)*dim:][:dim]) <= limit {
+		if !c.origin.Beyond(page[int(doc%pageDocs)*dim:][:dim], limit) {
 			s.visit(doc)
 			return
 		}

@@ -32,6 +32,17 @@ func (o Origin) Distance(v []float32) float32 {
 	return float32(d)
 }
 
+// Beyond reports whether the distance to v exceeds limit, but may return false if it is about equal. Under Cosine, it
+// saves a square root and a division, which take most of the time for a short vector.
+func (o Origin) Beyond(v []float32, limit float32) bool {
+	if o.metric != Cosine {
+		return o.Distance(v) > limit
+	}
+	product, squared := dotAndSquare(o.vector, v)
+	cosine := 1 - 0x1p-20 - float64(limit)
+	return product*math.Abs(product) < cosine*math.Abs(cosine)*o.squared*squared
+}
+
 // Dot returns the inner product of a and b. The products are exact in float64, and their sum cannot overflow.
 func Dot(a, b []float32) float64 {
 	product, _ := dotAndSquare(a, b)

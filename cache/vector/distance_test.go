@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // plainDistance is the definition of a metric.
@@ -52,5 +53,21 @@ func TestNormalizeHandlesAllLengths(t *testing.T) {
 		v := []float32{3 * unit, 0, 0, 0, 0, 0, 0, 0, -4 * unit}
 		Normalize(v)
 		assert.InDeltaSlice(t, []float32{0.6, 0, 0, 0, 0, 0, 0, 0, -0.8}, v, 1e-6)
+	}
+}
+
+func TestBeyondAgreesWithDistance(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	for _, m := range metrics {
+		for _, shape := range shapes(r, 9) {
+			for range 50 {
+				origin, v := m.From(shape.next()), shape.next()
+				d := origin.Distance(v)
+				require.False(t, origin.Beyond(v, d) || origin.Beyond(v, Anywhere), "%s, %s", shape.name, m)
+				if m == Cosine && d != 1 {
+					require.True(t, origin.Beyond(v, d-1e-5), shape.name)
+				}
+			}
+		}
 	}
 }
