@@ -202,7 +202,7 @@ func (p *parser) comparison(field int) *node {
 type vectorClause struct {
 	field  int
 	origin vector.Origin
-	vector []float32 // as the sketches need it: of unit length under COSINE
+	vector []float32
 	radius float32
 	effort int    // how many candidates the search considers (EF_RUNTIME)
 	name   string // name of the distance in the reply; may be empty for a range
@@ -215,10 +215,6 @@ func (c *vectorClause) decode(f *field, blob []byte) (err error) {
 		return Error(fmt.Sprintf("ERR the vector of the query does not suit the field %s: %v", quoted(f.name), err))
 	}
 	c.origin = f.vector.Metric.From(c.vector)
-	if f.vector.Metric == vector.Cosine {
-		c.vector = slices.Clone(c.vector)
-		vector.Normalize(c.vector)
-	}
 	return nil
 }
 

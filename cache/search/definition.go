@@ -370,11 +370,9 @@ func (f *field) parseVamanaOption(a *arguments, option string) bool {
 func (f *field) parseVector(a *arguments) {
 	f.algorithm = a.keyword("VECTOR")
 	switch f.algorithm {
-	case "FLAT":
-	case vamana:
-		f.vector.Approximate = true
+	case "FLAT", vamana:
 	case "HNSW":
-		f.vector.Approximate, f.links, f.construction = true, 16, 200
+		f.links, f.construction = 16, 200
 	default:
 		a.unsupported("the algorithm "+quoted(f.algorithm), "use FLAT or HNSW")
 	}

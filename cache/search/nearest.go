@@ -13,8 +13,9 @@ import (
 // within a VECTOR_RANGE.
 type nearest struct {
 	clause   int
-	search   *vector.Search // nil once it is done
-	changes  uint64         // Index.changes at the start
+	search   vector.Search
+	unit     []float32 // the query's vector under COSINE, scaled to unit length
+	changes  uint64    // Index.changes at the start
 	capacity int
 	spans    []span // the tree entries that have yet to be listed, if the trees cover the query
 
@@ -30,7 +31,7 @@ type nearest struct {
 // it is cheaper to scan all sketches and test only the nearest documents. That is so sooner with the margin of an
 // approximate search.
 func (x *Index) treeLimit(c *vectorClause) int {
-	if x.def.fields[c.field].vector.Approximate {
+	if x.def.fields[c.field].approximate() {
 		return x.count / 8
 	}
 	return x.count / 4
@@ -66,11 +67,17 @@ func (q *request) requiredRange(n *node, kind func(*field) bool) int {
 // newNearest starts a search of the documents in spans, or of all if there are none.
 func (s *Search) newNearest(clause int, spans []span) *nearest {
 	c, r := s.q.vectors[clause], s.scan.reader
-	n := &nearest{clause: clause, search: r.idle, changes: s.scan.index.changes, spans: spans}
-	if r.idle = nil; n.search == nil {
-		n.search = new(vector.Search)
+	n := r.idle
+	if r.idle = nil; n == nil {
+		n = &nearest{keys: map[uint32][]byte{}}
 	}
+	n.clause, n.changes, n.capacity, n.spans = clause, s.scan.index.changes, 0, spans
 	q := vector.Query{Vector: c.vector, K: vector.All, Radius: c.radius, Mode: vector.Exact}
+	if s.q.def.fields[c.field].vector.Metric == vector.Cosine {
+		n.unit = append(n.unit[:0], c.vector...)
+		vector.Normalize(n.unit)
+		q.Vector = n.unit
+	}
 	if len(spans) > 0 {
 		q.Among = func(docs []uint32) []uint32 { return s.listSpans(n, docs) }
 	}
@@ -114,23 +121,25 @@ var excluded = float32(math.NaN())
 // limitToNearest completes the query for a KNN clause.
 func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
 	x, c := s.scan.index, s.q.vectors[n.clause]
-	n.capacity, n.keys = s.hitCapacity(), map[uint32][]byte{}
+	n.capacity = s.hitCapacity()
 	q.K = n.capacity
 	if last := s.last(); last != nil {
 		q.Radius = last.distance
 	}
-	if x.def.fields[c.field].vector.Approximate && q.Among == nil {
-		q.Mode, q.Effort = vector.Approximate, effort(c.effort, x.count)
+	if x.def.fields[c.field].approximate() {
+		if q.Mode, q.Effort = vector.Approximate, effort(c.effort, x.count); q.Among != nil {
+			q.Effort = max(q.Effort, listedEffort)
+		}
 	}
 	q.Less = func(a, b uint32) bool { return bytes.Compare(n.keys[a], n.keys[b]) < 0 }
 	accept := func(doc uint32) bool {
 		_, ok := s.accepts(doc)
 		return ok
 	}
-	// An approximate search adapts to the share of documents that it accepts. Otherwise they are tested in batches, so
+	// An approximate scan adapts to the share of documents that it accepts. Otherwise they are tested in batches, so
 	// that the cache misses overlap.
 	filtered := s.q.root.op != opAll || s.readable != nil
-	if filtered && q.Mode == vector.Approximate {
+	if filtered && q.Mode == vector.Approximate && q.Among == nil {
 		q.Accept, filtered = accept, false
 	}
 	q.Measure = func(docs []uint32, distances []float32) {
@@ -150,6 +159,10 @@ func (s *Search) limitToNearest(n *nearest, q *vector.Query) {
 		}
 	}
 }
+
+// listedEffort is the least effort for an approximate search among the candidates from the trees. They are few, so
+// it costs little to miss fewer than one match in ten thousand.
+const listedEffort = 1600
 
 // effort converts EF_RUNTIME, which is usually 10, to vector.Query.Effort. A larger index needs more for the same
 // recall.
@@ -180,7 +193,7 @@ func (s *Search) expect(n *nearest, docs []uint32) {
 
 func (s *Search) advanceNearest() {
 	switch n := s.scan.nearest; {
-	case n.search != nil:
+	case !n.search.Done():
 		work := n.search.Step() // separately, because the callbacks change s.left too
 		if s.left -= termWork + work; n.search.Done() {
 			s.takeMatches(n)
@@ -193,19 +206,24 @@ func (s *Search) advanceNearest() {
 		n.matches = n.matches[1:]
 	default:
 		s.scan.nearest = nil
+		s.scan.reader.keep(n)
 	}
 }
 
 // keptMatches limits the memory that a Reader keeps after a search with a large K.
 const keptMatches = 1024
 
-// takeMatches collects the result of n's search, and leaves the search for the next scan.
-func (s *Search) takeMatches(n *nearest) {
-	n.matches = append(n.matches, n.search.Matches()...)
-	if len(n.matches) <= keptMatches {
-		s.scan.reader.idle = n.search
+// keep leaves the memory of a finished search for the next scan.
+func (r *Reader) keep(n *nearest) {
+	if len(n.keys) <= keptMatches {
+		clear(n.keys)
+		n.spans, n.expected, r.idle = nil, [vector.Batch][]byte{}, n
 	}
-	n.search = nil
+}
+
+// takeMatches collects the result of n's search.
+func (s *Search) takeMatches(n *nearest) {
+	n.matches = n.search.Matches()
 	if len(n.matches) > 0 && len(n.matches) == n.capacity {
 		last := n.matches[n.capacity-1]
 		s.limitTo(hit{key: n.keys[last.ID], distance: last.Distance})

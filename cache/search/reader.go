@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"duva/cache/json/jsondoc"
-	"duva/cache/vector"
 )
 
 // Source is a view of the keyspace at one point in time. It hides keys and fields that have expired by then. The bytes
@@ -57,7 +56,7 @@ type Reader struct {
 	timer     int64       // earliest expiration time of the key and its indexed fields, or 0
 
 	// idle is a finished search of sketches, or nil. Reusing it saves its memory, and preparing a query for each shard.
-	idle *vector.Search
+	idle *nearest
 
 	data, tag, stem    []byte
 	digits             []byte    // the result of formatWhole

@@ -19,6 +19,9 @@ func (f *field) single() bool { return f.typ == vectorField && (f.path == nil ||
 // sketched reports whether the field has a vector.Index.
 func (f *field) sketched() bool { return f.single() && !f.short() }
 
+// approximate reports whether a KNN query on a vector field may miss some of the nearest vectors.
+func (f *field) approximate() bool { return f.algorithm != "FLAT" }
+
 // copied reports whether records hold a copy of the field's vectors, as JSON has them only as text.
 func (f *field) copied() bool { return f.path != nil && !f.short() }
 
@@ -37,7 +40,9 @@ func (f *field) appendVector(dst []byte, v []float32, blob []byte) []byte {
 
 func (f *field) newSketches() *vector.Index {
 	spec := f.vector
-	spec.Detailed = true
+	if spec.Detailed = true; f.approximate() {
+		spec.PartitionFrom = vector.SkipsFrom(effort(0, 0))
+	}
 	return vector.NewIndex(spec)
 }
 

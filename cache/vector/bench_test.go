@@ -24,7 +24,7 @@ func BenchmarkNearest(b *testing.B) {
 	require.NoError(b, err)
 	dim, all := *dimensions, make([]float32, len(file)/4)
 	Float32.Decode(all, file)
-	o := newOwner(Spec{Dim: dim, Metric: Cosine, Approximate: true, Detailed: true})
+	o := newOwner(Spec{Dim: dim, Metric: Cosine, PartitionFrom: SkipsFrom(50), Detailed: true})
 	for id := range uint32(len(all)/dim - queries) {
 		o.set(id, all[(queries+int(id))*dim:][:dim])
 	}
@@ -64,7 +64,7 @@ func BenchmarkNearest(b *testing.B) {
 func BenchmarkSet(b *testing.B) {
 	const dim, count = 384, 50_000
 	next := clusters(rand.New(rand.NewPCG(1, 1)), dim, 1000, 1)
-	o := newOwner(Spec{Dim: dim, Metric: Cosine, Approximate: true})
+	o := newOwner(Spec{Dim: dim, Metric: Cosine, PartitionFrom: SkipsFrom(50)})
 	for id := range uint32(count) {
 		o.set(id, next())
 	}

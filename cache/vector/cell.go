@@ -22,11 +22,17 @@ const (
 	maxResidents = 512
 	minResidents = 64
 
-	// minHosts is the number of cells from which an approximate index has guests.
-	minHosts = 32
+	// fewCells is the most cells that a search prefetches at its start.
+	fewCells = 32
+
+	// aheadCenterBytes is how far ahead a ranking prefetches.
+	aheadCenterBytes = 4 << 10
 
 	// shortlist is the number of nearest cells among which a vector's second cell is chosen.
 	shortlist = 64
+
+	// negligible is the share by which the squares of residuals may grow before a full scan takes notably longer.
+	negligible = 0.125
 
 	// contrast is how strongly the second cell should differ from the first.
 	contrast = 2
@@ -41,7 +47,8 @@ type cell struct {
 	inverse float64 // 1 divided by the center's length, or 0 if it has none
 
 	number uint32 // its position in Index.cells, from 1
-	fresh  int    // residents that arrived as new vectors, rather than from another cell
+	fresh  int32  // fresh residents that have arrived since it last split; see place
+	peak   int32  // the most residents that it has had
 	lists  [roles]list
 }
 
@@ -66,9 +73,6 @@ func (x *Index) open(center []float32) *cell {
 		x.cells = append(x.cells, nil)
 	}
 	x.cells[c.number], x.all = c, append(x.all, c)
-	if x.spec.Approximate && !x.hasGuests && len(x.all) >= minHosts {
-		x.hasGuests, x.unhosted = true, uint32(x.ids.end())
-	}
 	return c
 }
 
@@ -82,7 +86,7 @@ func (x *Index) discard(c *cell) {
 // prefetchCells starts to load the cells of a small index. A search reads few sketches in each, so it would otherwise
 // spend much of its time waiting for them, one after another.
 func (x *Index) prefetchCells() {
-	if len(x.all) >= minHosts {
+	if len(x.all) > fewCells {
 		return
 	}
 	for _, c := range x.all {
@@ -90,29 +94,35 @@ func (x *Index) prefetchCells() {
 	}
 	for _, c := range x.all {
 		prefetch.Value(&c.center[0])
-		prefetch.Slice(c.lists[resident].blocks)
-		prefetch.Slice(c.lists[resident].details)
+		c.prefetchLists()
 	}
 }
 
-// dissolveIfSparse closes c if it has few residents, unless it is the last open cell.
+func (c *cell) prefetchLists() {
+	prefetch.Slice(c.lists[resident].blocks)
+	prefetch.Slice(c.lists[resident].details)
+	prefetch.Slice(c.lists[guest].blocks)
+}
+
+// dissolveIfSparse closes c if it has few residents and is not still filling up, unless it is the last open cell.
 func (x *Index) dissolveIfSparse(c *cell) {
-	if !c.closed && c.lists[resident].count < minResidents &&
+	if count := c.lists[resident].count; !c.closed && count < minResidents && count <= int(c.peak/2) &&
 		slices.ContainsFunc(x.all, func(other *cell) bool { return other != c && !other.closed }) {
 		x.close(c)
 	}
 }
 
 // capacity returns the number of residents above which a cell splits. Every write compares its vector with all centers,
-// so their number must grow more slowly than the index. Exact searches need cells only to shorten the residuals.
+// so their number must grow more slowly than the index. Full scans need cells only to shorten the residuals.
 func (x *Index) capacity() int {
-	if x.spec.Approximate {
+	if x.partitioned {
 		return max(maxResidents, int(0.7*math.Sqrt(float64(x.Len()))))
 	}
 	return max(maxResidents, x.Len()/64)
 }
 
-// place adds x.point to its cells. fresh means that the vector has not been in an open cell before.
+// place makes x.point the vector with the given id. fresh means that it does not come from a cell that has split or
+// dissolved.
 func (x *Index) place(id uint32, fresh bool, load Loader) (work int) {
 	metric := x.spec.Metric
 	if metric == IP {
@@ -121,24 +131,50 @@ func (x *Index) place(id uint32, fresh bool, load Loader) (work int) {
 	x.point.quantize(queryTop)
 	work = x.sketchWork() + x.ranking.rank(x.all, &x.point, metric)
 	home := x.ranking.nextOpen()
+	if x.replaceInPlace(id, home) {
+		return work
+	}
+	x.unplace(id)
 	x.enter(id, home.cell, resident)
-	if x.hasGuests {
+	if x.partitioned {
 		if host := x.secondCell(home); host != nil {
 			x.enter(id, host, guest)
 		}
 		work += x.sketchWork() + shortlist*(40+x.dim/32)
 	}
 
-	// A split may fail to divide the residents, for example if they are equal. Waiting for a share of fresh ones bounds
-	// the moves that this wastes.
-	c := home.cell
 	if fresh {
-		c.fresh++
+		home.cell.fresh++
 	}
-	if count := c.lists[resident].count; count > x.capacity() && c.fresh > count/8 {
-		work += x.split(c, load)
+	if x.crowded(home.cell) {
+		work += x.split(home.cell, load)
 	}
 	return work
+}
+
+// replaceInPlace overwrites the old sketch of a vector with that of x.point, and reports whether it did. That touches a
+// third of the memory that a move does, but suits only a full scan, and only if the cell is almost as near as the best.
+func (x *Index) replaceInPlace(id uint32, best rankedCell) bool {
+	old, p := x.ids.places(id)[resident], &x.point
+	if x.partitioned || old.cell == 0 {
+		return false
+	}
+	c := x.cells[old.cell]
+	if p.squaredDistance(c, p.dot(c, c)) > p.squaredDistance(best.cell, best.dot)*(1+negligible) {
+		return false
+	}
+	c.lists[resident].write(int(old.slot), p, c, x.spec.Metric)
+	return true
+}
+
+// crowded reports whether c should split. It must first gain a share of fresh residents, because a split may leave a
+// cell just as full: the residents may stay, or be too similar to divide.
+func (x *Index) crowded(c *cell) bool {
+	count, share := c.lists[resident].count, 2
+	if x.partitioned {
+		share = 8
+	}
+	return count > x.capacity() && int(c.fresh) > count/share
 }
 
 // secondCell chooses the cell in which x.point is a guest, or returns nil if there is none. A query misses the vector's
@@ -169,7 +205,8 @@ func (x *Index) secondCell(home rankedCell) (best *cell) {
 	return best
 }
 
-// split replaces c with two cells.
+// split opens a cell for each half of c. Moving the residents there would triple the cost of sketching, so the new
+// cells only attract later vectors, unless the index is partitioned or the residuals would become much shorter.
 func (x *Index) split(c *cell, load Loader) (work int) {
 	l, s := &c.lists[resident], x.newSample()
 	n := cap(s.order)
@@ -177,7 +214,12 @@ func (x *Index) split(c *cell, load Loader) (work int) {
 		s.add(l.id(i*l.count/n), load)
 	}
 	low, high := s.halves()
-	x.close(c)
+	if c.fresh = 0; x.partitioned || s.separated(low, high) {
+		x.close(c)
+	}
+	for _, other := range x.all { // overwrites may have emptied it, or it may never have attracted a vector
+		x.dissolveIfSparse(other)
+	}
 	x.open(low)
 	x.open(high)
 	return 2 * s.work()
@@ -196,16 +238,17 @@ type rankedCell struct {
 
 // rank orders cells, and returns the work done.
 func (r *ranking) rank(cells []*cell, p *point, m Metric) (work int) {
-	const ahead = 4
+	ahead, last := aheadCenterBytes/len(p.quantized)+1, len(cells)-1
 	r.cells, r.order = r.cells[:0], r.order[:0]
 	for i, c := range cells {
-		dot := p.dot(c, cells[min(i+ahead, len(cells)-1)])
+		prefetch.Value(&cells[min(i+2*ahead, last)].center)
+		dot := p.dot(c, cells[min(i+ahead, last)])
 		distance := -dot
 		switch m {
 		case Cosine:
 			distance *= c.inverse
 		case L2:
-			distance = p.squared + c.squared - mul(2, dot)
+			distance = p.squaredDistance(c, dot)
 		}
 		r.cells = append(r.cells, rankedCell{c, dot})
 		r.order = append(r.order, candidate{id: uint32(i), bound: float32(distance)})
@@ -220,6 +263,17 @@ func (r *ranking) next() rankedCell {
 		return rankedCell{}
 	}
 	return r.cells[r.order.pop().id]
+}
+
+// prefetchNext starts to load the lists of the nearest remaining cell, and the two cells of which one follows it.
+func (r *ranking) prefetchNext() {
+	for i, near := range r.order[:min(len(r.order), 3)] {
+		if c := r.cells[near.id].cell; i > 0 {
+			prefetch.Value(c)
+		} else {
+			c.prefetchLists()
+		}
+	}
 }
 
 // nextOpen is like next, but skips closed cells.

@@ -49,12 +49,14 @@
 //
 // # Cells
 //
-// A vector is a resident of its nearest cell. A cell that grows too large is replaced by two, and one that shrinks too
-// far is dissolved. In both cases it is closed: it stays searchable while each write moves a few of its vectors to open
-// cells. A deletion fills its slot with another sketch, and so leaves no tombstone.
+// A vector becomes a resident of its nearest cell. A cell that grows too large opens two new ones, and one that shrinks
+// too far is dissolved: it is closed, and stays searchable while each write moves a few of its vectors to open cells. A
+// cell that has split is dissolved too if its residents form distinct groups. A deletion fills its slot with another
+// sketch, and so leaves no tombstone.
 //
-// An [Approximate] search of a large index visits the nearest cells first, and stops when they no longer yield matches.
-// For that purpose, each vector is also a guest of a second cell.
+// From [Spec.PartitionFrom] vectors, the index is partitioned. An [Approximate] search then visits the nearest cells
+// first, and stops when they no longer yield matches. For that purpose, every cell that splits is dissolved, and each
+// vector is also a guest of a second cell.
 //
 // # Design
 //

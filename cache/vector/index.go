@@ -27,10 +27,10 @@ type Index struct {
 	backlog  *cell   // the closed cell that Restore fills, or nil
 	sketches int
 
-	// hasGuests is set once there are enough cells for guests to be useful. Vectors whose ids are below unhosted may
-	// predate that, and still need a second cell.
-	hasGuests bool
-	unhosted  uint32
+	// partitioned is set once the index has reached Spec.PartitionFrom. Vectors whose ids are below unhosted may predate
+	// that, and still need to find their two cells.
+	partitioned bool
+	unhosted    uint32
 
 	// The rest is scratch memory.
 	point, residual point
@@ -66,7 +66,7 @@ func (x *Index) Has(id uint32) bool { return x.ids.has(id) }
 // half a block of free slots, so that the result falls with each sketch that is deleted.
 func (x *Index) Bytes() int {
 	lists, size := 1, blockBytes(x.dim)+int(unsafe.Sizeof(&block{}))
-	if x.hasGuests {
+	if x.partitioned {
 		lists = int(roles)
 	}
 	cellBytes := int(unsafe.Sizeof(cell{})) + x.dim + lists*size/2
@@ -100,18 +100,20 @@ func (x *Index) Restore(id uint32, v []float32, load Loader) (work int) {
 		x.backlog.closed = true
 	}
 	x.admit(id, v)
+	x.unplace(id)
 	x.point.set(v)
 	x.enter(id, x.backlog, resident)
 	return work + x.sketchWork()
 }
 
-// admit makes id a vector without sketches.
+// admit starts to use an id, unless it is in use.
 func (x *Index) admit(id uint32, v []float32) {
 	x.mustFit(v)
-	if x.Has(id) {
-		x.unplace(id)
-	} else {
+	if !x.Has(id) {
 		x.ids.add(id)
+	}
+	if from := x.spec.PartitionFrom; from > 0 && x.Len() >= from && len(x.all) > 0 && !x.partitioned {
+		x.partitioned, x.unhosted = true, uint32(x.ids.end())
 	}
 }
 
@@ -216,7 +218,7 @@ func (x *Index) drain(c *cell, load Loader) (work int) {
 func (x *Index) host(load Loader) (work int) {
 	for ; x.unhosted > 0 && work < 4*pageIDs; work++ {
 		if x.unhosted--; x.Has(x.unhosted) && x.ids.places(x.unhosted)[guest].cell == 0 {
-			return work + x.relocate(x.unhosted, false, load)
+			return work + x.relocate(x.unhosted, true, load)
 		}
 	}
 	return work
@@ -236,9 +238,11 @@ func (x *Index) sketchWork() int { return 300 + 2*x.dim }
 
 // enter adds the sketch of x.point to a cell.
 func (x *Index) enter(id uint32, c *cell, r role) {
-	slot := c.lists[r].add(id, &x.point, c, x.spec.Metric)
+	slot := c.lists[r].add(id, x.dim)
+	c.lists[r].write(slot, &x.point, c, x.spec.Metric)
 	x.ids.move(id, r, place{c.number, uint32(slot)})
 	x.sketches++
+	c.peak = max(c.peak, int32(c.lists[resident].count))
 }
 
 // unplace deletes the sketches of a vector.

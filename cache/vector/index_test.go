@@ -59,8 +59,7 @@ func TestRestoredVectorsAreFoundBeforeAndAfterTidying(t *testing.T) {
 }
 
 func TestRenumberingKeepsTheSketches(t *testing.T) {
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true, Detailed: true})
-	o.hasGuests = true
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, PartitionFrom: 1, Detailed: true})
 	for id := range uint32(800) {
 		o.set(id, gaussian(r, 8))
 	}
@@ -82,7 +81,7 @@ func TestWritesStayCheapOnAwkwardVectors(t *testing.T) {
 	simtest.Slow(t)
 	const dim, count = 16, 3000
 	for _, shape := range shapes(rand.New(rand.NewPCG(1, 1)), dim) {
-		o, loads := newOwner(Spec{Dim: dim, Metric: L2, Approximate: true}), 0
+		o, loads := newOwner(Spec{Dim: dim, Metric: L2, PartitionFrom: 1}), 0
 		load := func(id uint32, dst []float32) bool {
 			loads++
 			return o.loader(id, dst)
@@ -97,5 +96,31 @@ func TestWritesStayCheapOnAwkwardVectors(t *testing.T) {
 		}
 		assert.Less(t, loads, 10*count, shape.name)
 		assert.Less(t, len(o.all), count/minResidents, shape.name)
+	}
+}
+
+func TestVectorsWithoutGroupsStayWhereTheyAre(t *testing.T) {
+	const dim, count = 64, 2000
+	r, o, loads := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: dim, Metric: L2}), 0
+	for id := range uint32(count) {
+		o.Set(id, o.keep(id, gaussian(r, dim)), func(id uint32, dst []float32) bool {
+			loads++
+			return o.loader(id, dst)
+		})
+	}
+	assert.Greater(t, len(o.all), 2)
+	assert.Less(t, loads, count/3, "only samples are loaded")
+}
+
+func TestOverwritingEqualVectorsLeavesNoCellsBehind(t *testing.T) {
+	const count = maxResidents + 50
+	for _, from := range []int{0, 1} {
+		o := newOwner(Spec{Dim: 1, Metric: L2, PartitionFrom: from})
+		for n := range uint32(8 * count) {
+			o.set(n%count, []float32{1})
+		}
+		o.tidy()
+		o.check(t)
+		assert.LessOrEqual(t, len(o.all), 5)
 	}
 }

@@ -25,7 +25,7 @@ func observe(spec Spec, count uint32) uint32 {
 		}
 		return v
 	}
-	o.hasGuests = true
+	o.partitioned = true
 	for id := range count {
 		o.set(id, next())
 	}

@@ -97,7 +97,7 @@ func (o *owner) check(t *testing.T) {
 	for _, c := range o.all {
 		require.Same(t, c, o.cells[c.number])
 		for r, l := range c.lists {
-			require.Len(t, l.blocks, (l.count+lanes-1)/lanes)
+			require.Less(t, len(l.blocks)*lanes-l.count, lanes+spareSlots)
 			counts[r] += l.count
 			for slot := range l.count {
 				id := l.id(slot)

@@ -93,3 +93,8 @@ func (p *point) quantize(top float32) {
 func (p *point) dot(c, next *cell) float64 {
 	return mul(p.scale*float64(c.scale), float64(kernel.dotBytes(p.quantized, c.center, &next.center[0])))
 }
+
+// squaredDistance returns about the square of the distance to the center of c, given the result of dot.
+func (p *point) squaredDistance(c *cell, dot float64) float64 {
+	return p.squared + c.squared - mul(2, dot)
+}

@@ -70,5 +70,15 @@ func (q *Query) deviations() float64 {
 	return margin
 }
 
+// SkipsFrom returns the number of vectors from which a search with the given effort gains by skipping cells.
+func SkipsFrom(effort int) int {
+	const usualResidents = maxResidents * 7 / 10
+	return cellsPerPatience * (&Query{Effort: effort}).patience() * usualResidents
+}
+
+// cellsPerPatience is what a search that skips cells costs, relative to reading the residents of as many cells as its
+// patience.
+const cellsPerPatience = 3
+
 // patience returns the number of cells in a row without a match after which an approximate search ends.
-func (q *Query) patience() int { return max(min(q.Effort, math.MaxInt32)/5*2, 2) }
+func (q *Query) patience() int { return max(min(q.Effort, math.MaxInt32)/2, 2) }

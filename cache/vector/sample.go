@@ -84,3 +84,13 @@ func (s *sample) halves() (low, high []float32) {
 		slices.SortFunc(s.order, func(a, b sampleRow) int { return cmp.Compare(a.position, b.position) })
 	}
 }
+
+// separated reports whether the variance between the means of the halves is a large part of the sample's.
+func (s *sample) separated(low, high []float32) bool {
+	var squares float64
+	for _, row := range s.order {
+		squares += Dot(row.vector, row.vector)
+	}
+	within := squares/float64(len(s.order)) - mul(Dot(low, low)+Dot(high, high), 0.5)
+	return squaredDistance(low, high)/4 > within*negligible
+}

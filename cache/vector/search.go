@@ -22,8 +22,8 @@ type Search struct {
 	estimator estimator
 	ranking   ranking
 
-	// queue[at:] holds the next blocks to scan. A block never passes to another cell, and is empty once its list has
-	// dropped it, so the queue stays valid when the index changes.
+	// queue[at:] holds the next blocks to scan. It stays valid when the index changes: a block never passes to another
+	// cell, and if its list has replaced it with a copy, it is outdated only for vectors that have moved since.
 	queue []queuedBlock
 	at    int
 	cell  *cell // the cell for which the estimator is set up
@@ -151,13 +151,15 @@ func (s *Search) begin() (work int) {
 		s.stage = listing
 		return x.sketchWork()
 	}
-	s.selective = s.query.Mode == Approximate && x.hasGuests && x.unhosted == 0 && x.backlog == nil &&
+	s.selective = s.query.Mode == Approximate && x.partitioned && x.unhosted == 0 && x.backlog == nil &&
 		s.pays(float64(s.query.patience()))
 	return x.sketchWork() + s.ranking.rank(x.all, &e.query, x.spec.Metric)
 }
 
 // pays reports whether a selective search with the given patience is likely to read fewer sketches than a full scan.
-func (s *Search) pays(patience float64) bool { return 3*patience <= float64(len(s.index.all)) }
+func (s *Search) pays(patience float64) bool {
+	return cellsPerPatience*patience <= float64(len(s.index.all))
+}
 
 // scan looks for candidates in the next blocks of one cell.
 func (s *Search) scan() (work int) {
@@ -212,6 +214,7 @@ func (s *Search) enqueue(n int) {
 	for len(s.queue)-s.at < n && len(s.ranking.order) > 0 {
 		s.queue, s.at = slices.Delete(s.queue, 0, s.at), 0
 		near := s.ranking.next()
+		s.ranking.prefetchNext()
 		lists := near.cell.lists[:resident+1]
 		if s.selective {
 			lists = near.cell.lists[:]

@@ -17,7 +17,8 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 		dims := []int{3, 64, 130}
 		for i := range shapes(r, 1) {
 			dim := dims[(i+n)%len(dims)]
-			shape, o := shapes(r, dim)[i], newOwner(Spec{Dim: dim, Metric: m, Approximate: true, Detailed: i%2 == n%2})
+			spec := Spec{Dim: dim, Metric: m, PartitionFrom: []int{0, 0, 1, 700}[r.IntN(4)], Detailed: i%2 == n%2}
+			shape, o := shapes(r, dim)[i], newOwner(spec)
 			for _, writes := range []int{10, 30, 1800} {
 				for range writes {
 					switch id := uint32(r.IntN(1500)); r.IntN(8) {
@@ -62,7 +63,7 @@ func TestAVectorIsWithinRadiusZeroOfItself(t *testing.T) {
 
 func TestASearchFindsEachLastingVectorOnceWhileOthersChange(t *testing.T) {
 	const lasting, all = 700, 2000
-	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, Approximate: true, Detailed: true})
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: 8, Metric: L2, PartitionFrom: 1, Detailed: true})
 	for _, id := range r.Perm(all) {
 		o.restore(uint32(id), gaussian(r, 8))
 	}
@@ -163,7 +164,7 @@ func TestASelectiveSearchKeepsItsRecallAndSkipsMostCells(t *testing.T) {
 	const dim, count, queries = 24, 16_000, 40
 	for _, m := range metrics {
 		next := clusters(rand.New(rand.NewPCG(1, 1)), dim, 100, 0.6)
-		o := newOwner(Spec{Dim: dim, Metric: m, Approximate: true})
+		o := newOwner(Spec{Dim: dim, Metric: m, PartitionFrom: count / 2})
 		for id := range uint32(count) {
 			o.set(id, next())
 		}
@@ -172,7 +173,7 @@ func TestASelectiveSearchKeepsItsRecallAndSkipsMostCells(t *testing.T) {
 		require.Equal(t, 2*count, o.sketches, "each vector is also a guest")
 		found, filtered, visits := 0, 0, 0
 		for range queries {
-			q := Query{Vector: next(), K: 10, Radius: Anywhere, Effort: 20}
+			q := Query{Vector: next(), K: 10, Radius: Anywhere, Effort: 16}
 			exact, got := q, o.find(q)
 			visits, exact.Mode = visits+int(o.search.visits), Exact
 			found += recalled(o.find(exact), got)

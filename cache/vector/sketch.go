@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"bytes"
 	"math"
 	"slices"
 	"unsafe"
@@ -13,7 +14,7 @@ const lanes = 32
 //
 //	offset + estimator.offset - factor·(q·s) - spread·estimator.margin
 //
-// The signs follow the block in the same allocation: a row of lanes bytes for every eight components.
+// The signs follow the block in memory: a row of lanes bytes for every eight components.
 type block struct {
 	offset [lanes]float32 // NaN in an unused lane, which is therefore never within a limit
 	factor [lanes]float32
@@ -27,14 +28,6 @@ func signBytes(dim int) int { return dim / 8 * lanes }
 func blockBytes(dim int) int { return int(unsafe.Sizeof(block{})) + signBytes(dim) }
 
 var unused = float32(math.NaN())
-
-func newBlock(dim int) *block {
-	b := (*block)(unsafe.Pointer(&make([]uint32, blockBytes(dim)/4)[0]))
-	for lane := range b.offset {
-		b.offset[lane] = unused
-	}
-	return b
-}
 
 // signs returns all rows, which have size bytes together.
 func (b *block) signs(size int) []byte {
@@ -82,23 +75,26 @@ func (l *list) id(slot int) uint32 { return l.blocks[slot/lanes].ids[slot%lanes]
 
 func (l *list) detail(slot, dim int) detail { return l.details[slot/lanes].at(slot%lanes, dim) }
 
-// add appends the sketch of p, relative to the center of c.
-func (l *list) add(id uint32, p *point, c *cell, m Metric) (slot int) {
-	dim := len(p.rotated)
-	if l.count%lanes == 0 {
-		if l.blocks = append(l.blocks, newBlock(dim)); l.detailed {
-			l.details = append(l.details, newDetails(dim))
-		}
+// add appends a slot, which must be written next.
+func (l *list) add(id uint32, dim int) (slot int) {
+	if l.count == len(l.blocks)*lanes {
+		l.grow(dim)
 	}
 	b, lane := l.at(l.count)
-	rr, rs, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.center, c.scale)
-	signs := codeword{float64(rr), float64(dim), float64(rs), float64(cs)}
-	b.offset[lane], b.factor[lane], b.spread[lane] = signs.terms(p, c, m)
-	if b.ids[lane] = id; l.detailed {
-		l.detail(l.count, dim).write(p, c, m, signs.residual)
-	}
+	b.ids[lane] = id
 	l.count++
 	return l.count - 1
+}
+
+// write stores the sketch of p, relative to the center of c.
+func (l *list) write(slot int, p *point, c *cell, m Metric) {
+	dim := len(p.rotated)
+	b, lane := l.at(slot)
+	rr, rs, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.center, c.scale)
+	signs := codeword{float64(rr), float64(dim), float64(rs), float64(cs)}
+	if b.offset[lane], b.factor[lane], b.spread[lane] = signs.terms(p, c, m); l.detailed {
+		l.detail(slot, dim).write(p, c, m, signs.residual)
+	}
 }
 
 // remove deletes a sketch, and moves the last one into its slot.
@@ -118,10 +114,8 @@ func (l *list) remove(slot, dim int) {
 		}
 	}
 	from.offset[last] = unused
-	if last == 0 {
-		if l.blocks = slices.Delete(l.blocks, len(l.blocks)-1, len(l.blocks)); l.detailed {
-			l.details = slices.Delete(l.details, len(l.blocks), len(l.details))
-		}
+	if free := len(l.blocks)*lanes - l.count; free >= lanes+spareSlots || l.count == 0 {
+		l.shrink(dim)
 	}
 }
 
@@ -147,7 +141,7 @@ type estimator struct {
 
 // prepare builds the table for v, unless it already has, as in a search of several indexes.
 func (e *estimator) prepare(v []float32, deviations float64) {
-	if deviations == e.deviations && slices.Equal(v, e.vector) {
+	if deviations == e.deviations && bytes.Equal(bytesOf(v), bytesOf(e.vector)) {
 		return
 	}
 	e.vector, e.deviations = append(e.vector[:0], v...), deviations
@@ -168,6 +162,10 @@ func (e *estimator) prepare(v []float32, deviations float64) {
 	e.base = e.step * float32(rounding-mul(float64(groups), float64(bias)))
 	e.table = slices.Grow(e.table[:0], signBytes(len(q)))[:signBytes(len(q))]
 	kernel.tabulate(e.table, q, bias/reach, bias)
+}
+
+func bytesOf(v []float32) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(v))), 4*len(v))
 }
 
 // enter prepares for the sketches of c. dot is the inner product of its center and the quantized query.

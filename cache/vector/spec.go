@@ -16,10 +16,13 @@ const MaxDim = 65536
 
 // Spec describes the vectors of an index.
 type Spec struct {
-	Type        Type // used only by Decode
-	Dim         int  // components of each vector, 1 to MaxDim
-	Metric      Metric
-	Approximate bool // the index spends memory and time to speed up approximate searches
+	Type   Type // used only by Decode
+	Dim    int  // components of each vector, 1 to MaxDim
+	Metric Metric
+
+	// PartitionFrom is the number of vectors from which approximate searches can skip cells, or 0 if they never do. That
+	// doubles the sketches, and makes writes several times as expensive. See [SkipsFrom].
+	PartitionFrom int
 
 	// Detailed adds four bits per component, so that a search measures few vectors besides its matches. That pays if the
 	// vectors are large, or slow to reach.

@@ -39,6 +39,9 @@ const indexFrom = module.SliceWork / 4
 
 func (h *header) needsIndex() bool { return h.plainWork(h.count) >= indexFrom }
 
+// partitionFrom is early enough for searches with a third of the default EF.
+var partitionFrom = vector.SkipsFrom(defaultEffort / 3)
+
 // indexingWork and indexBytes estimate the time and memory that the index needs for one element. The real figures
 // differ between replicas, so they must not count against a script's budget or a log entry's memory.
 
@@ -67,7 +70,7 @@ func (x *index) adapt(h *header) *sketches {
 	switch {
 	case x.sketches == nil && h.needsIndex():
 		k := &sketches{
-			engine:    vector.NewIndex(vector.Spec{Dim: h.dim, Metric: vector.Cosine, Approximate: true}),
+			engine:    vector.NewIndex(vector.Spec{Dim: h.dim, Metric: vector.Cosine, PartitionFrom: partitionFrom}),
 			direction: make([]float32, h.dim),
 		}
 		k.load = func(slot uint32, dst []float32) bool {
