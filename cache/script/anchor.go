@@ -151,7 +151,7 @@ func (e *Engine) plan(script *Script, arguments [][]byte, micros int64, proto in
 	}
 	mayWrite := !script.reads && script.flags&noWrites == 0
 	if complete && mayWrite && !seen.resumes && !seen.publishes {
-		plan.Sweep = &Sweep{blank: e.scoutedResult(script, results, err, proto)}
+		plan.Sweep = &Sweep{blank: e.scoutedResult(script, results, err, proto), proto: proto}
 	}
 	return plan
 }
@@ -167,7 +167,7 @@ func (e *Engine) scoutedResult(script *Script, results []lua.Value, err error, p
 	default:
 		appendResult(e.state, &out, results[0], e.reply.Proto == 3, e.scout.steps)
 	}
-	v, _, _ := resp.Decode(out.AppendTo(nil))
+	v, _ := packedReply(&out)
 	return v
 }
 

@@ -115,7 +115,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	if err := t.Afford(e.reply.Len()); err != nil {
 		return err
 	}
-	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
+	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3, trial: e.trial}
 	if e.sweep != nil && isScan(cmd) {
 		e.sweep.noteScan(cmd, r.rest)
 	}

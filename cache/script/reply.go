@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"strconv"
@@ -18,6 +19,8 @@ type reader struct {
 	modern bool // the reply uses RESP3
 	failed bool // the reply is an error
 	err    error
+
+	trial *trial // if set, it supplies the names that the reply to a scan omits; see trial.unread
 }
 
 // line returns the text up to the next line end.
@@ -78,6 +81,11 @@ var (
 )
 
 func (r *reader) value(depth int) lua.Value {
+	if len(r.rest) == 0 {
+		v, err := r.t.NewString(r.trial.nextName())
+		r.err = cmp.Or(r.err, err)
+		return v
+	}
 	kind := resp.Kind(r.rest[0])
 	r.rest = r.rest[1:]
 	text := r.line()

@@ -11,6 +11,7 @@ import (
 // Sweep merges the replies of a call that runs once per shard; see sweep.go.
 type Sweep struct {
 	blank resp.Value // the script's result when its scans find nothing
+	proto int8
 
 	results  []resp.Value // the parts' results, except errors and those equal to blank
 	patterns []byte       // see reportPatterns; nil until a part has reported
@@ -26,7 +27,10 @@ func (*Sweep) Part(args [][]byte, tag string) [][]byte {
 
 // Add records the reply to a part, and returns the end slot (exclusive) of the shard that it covered. ok is false if
 // the reply is not a report, which happens if that shard's leader has not reached sweepLevel yet.
-func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
+func (s *Sweep) Add(reply resp.Value) (end int, ok bool) { return s.addPacked(s.pack(reply)) }
+
+// addPacked is like Add for a reply whose long arrays are packed; see sweep_packed.go.
+func (s *Sweep) addPacked(reply resp.Value) (end int, ok bool) {
 	report := reply.List
 	if len(report) != reportLength || string(report[0].Text) != sweepAnchor {
 		return 0, false
@@ -70,39 +74,44 @@ func (s *Sweep) OnlyScanned(seesAll bool) bool {
 }
 
 // Join appends the merged reply for the client.
-func (s *Sweep) Join(to *resp.Reply) {
-	result, ok := joined(s.blank, s.results)
+func (s *Sweep) Join(to *resp.Reply) { appendPacked(to, s.reply()) }
+
+// reply returns the merged reply.
+func (s *Sweep) reply() resp.Value {
+	result, ok := s.joined(s.blank, s.results)
 	if !ok {
 		s.errText = cmp.Or(s.errText, errSweepReplies)
 	}
+	errText := s.errText
 	switch {
-	case s.errText != "" && s.wrote:
-		to.Error("UNKNOWN the script has changed keys, but perhaps not all: " + s.errText)
-	case s.errText != "":
-		to.Error(s.errText)
-	default:
-		to.Value(result)
+	case errText == "":
+		return result
+	case s.wrote:
+		errText = "UNKNOWN the script has changed keys, but perhaps not all: " + errText
 	}
+	return resp.Value{Kind: resp.KindError, Text: []byte(errText)}
 }
 
 // joined merges results by adding integers and concatenating arrays. Other results must be equal. Results equal to
 // blank are ignored, so a constant such as 1 is not summed. If blank is a non-empty array, the arrays are merged
 // element by element.
-func joined(blank resp.Value, results []resp.Value) (whole resp.Value, ok bool) {
+func (s *Sweep) joined(blank resp.Value, results []resp.Value) (whole resp.Value, ok bool) {
 	results = slices.DeleteFunc(results, func(v resp.Value) bool { return equal(v, blank) })
 	switch {
 	case len(results) == 0:
 		return blank, true
-	case len(results) > 1 && blank.Kind == resp.KindArray && len(blank.List) > 0:
-		return joinedElements(blank, results)
+	case len(results) == 1:
+		return results[0], true
+	case blank.Kind == resp.KindArray && (len(blank.List) > 0 || blank.Int > 0):
+		return s.joinedElements(elementsOf(blank), results)
+	case !slices.ContainsFunc(results, func(v resp.Value) bool { return v.Kind != resp.KindArray }):
+		return s.concatenate(results), true
 	}
 	whole = results[0]
 	for _, v := range results[1:] {
 		switch {
 		case v.Kind == resp.KindInt && whole.Kind == resp.KindInt:
 			whole.Int += v.Int
-		case v.Kind == resp.KindArray && whole.Kind == resp.KindArray:
-			whole.List = append(whole.List, v.List...)
 		case !equal(v, whole):
 			return whole, false
 		}
@@ -110,23 +119,25 @@ func joined(blank resp.Value, results []resp.Value) (whole resp.Value, ok bool) 
 	return whole, true
 }
 
-func joinedElements(blank resp.Value, results []resp.Value) (whole resp.Value, ok bool) {
-	whole.Kind = resp.KindArray
-	for i := range blank.List {
-		var elements []resp.Value
-		for _, v := range results {
-			if len(v.List) != len(blank.List) {
-				return whole, false
-			}
-			elements = append(elements, v.List[i])
+func (s *Sweep) joinedElements(blanks, results []resp.Value) (whole resp.Value, ok bool) {
+	columns := make([][]resp.Value, len(blanks))
+	for _, v := range results {
+		elements := elementsOf(v)
+		if len(elements) != len(blanks) {
+			return whole, false
 		}
-		element, ok := joined(blank.List[i], elements)
+		for i, element := range elements {
+			columns[i] = append(columns[i], element)
+		}
+	}
+	for i, blank := range blanks {
+		element, ok := s.joined(blank, columns[i])
 		if !ok {
 			return whole, false
 		}
 		whole.List = append(whole.List, element)
 	}
-	return whole, true
+	return s.concatenate([]resp.Value{whole}), true
 }
 
 func equal(a, b resp.Value) bool {

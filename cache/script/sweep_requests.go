@@ -365,7 +365,7 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 		s.end(inEachShard, nil)
 		return false
 	case r.kind == runCall:
-		s.Outcome.Reply = reply
+		s.Outcome.reply = reply
 	case reply.Err() != "":
 		s.Outcome.Fault = reply.Err()
 		s.Outcome.Wrote = s.Outcome.Wrote || r.kind == writeKeys && mayHaveRun(reply.Err())

@@ -66,6 +66,10 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // key order is unspecified
 }
 
+// sampleParts is the number of subsets into which failsInParts divides the keys. The trial over all keys has used up
+// the sweep's memory, and its result must be kept, so there is no room for a second trial of that size.
+const sampleParts = 4
+
 // failsInParts reports whether the keys known so far indicate that the script cannot be run separately on subsets of
 // its keys. One of the subsets tried is a single key, which exposes a script that checks how many keys it has found.
 func (s *SingleSweep) failsInParts(whole *trial) bool {
@@ -87,33 +91,35 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 		t := s.try(first)
 		return (t.exhausted || s.engine.sweep.errText == errSweepWrites) && !t.incomplete()
 	}
-	reply, same := s.tryParts(whole, first, view{has: func(k *sweptKey) bool { return k != keys[0] }})
+	parts := []view{first}
+	for i := range int32(sampleParts) {
+		parts = append(parts, view{has: func(k *sweptKey) bool { return k != keys[0] && k.number%sampleParts == i }})
+	}
+	reply, same := s.tryParts(whole, parts...)
 	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)
 }
 
 // tryParts runs one trial per part, under the rules of sweep.go. It returns the merged reply, and reports whether the
 // parts together make the same writes as the trial over all keys (whole). It gives up after maxPartSteps.
 func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
-	merged := Sweep{blank: s.call.Plan.Sweep.blank}
-	together := trial{sweep: s}
+	merged := Sweep{blank: s.call.Plan.Sweep.blank, proto: s.call.Proto}
+	differs := make([]bool, s.keys.count) // by sweptKey.number: the parts so far have not made the writes of whole
+	for number, use := range whole.uses {
+		differs[number] = use.writes != nil
+	}
 	maxSteps := s.steps + maxPartSteps
 	for _, part := range parts {
 		t := s.try(part)
-		_, reported := merged.Add(t.reply)
+		_, reported := merged.addPacked(t.reply)
 		if !reported || t.incomplete() || t.exhausted || s.steps > maxSteps {
 			return reply, false
 		}
-		for _, k := range t.written() {
-			together.useOf(k).writes = t.useOf(k).writes
+		differs = append(differs, make([]bool, s.keys.count-len(differs))...) // the part may have added keys
+		for _, k := range t.usedKeys {
+			if writes := t.useOf(k).writes; writes != nil {
+				differs[k.number] = !writes.equal(whole.useOf(k).writes)
+			}
 		}
 	}
-	out := resp.Reply{Proto: s.call.Proto}
-	merged.Join(&out)
-	reply, _, _ = resp.Decode(out.AppendTo(nil))
-	for number := range int32(s.keys.count) {
-		if k := s.keys.at(number); !together.useOf(k).writes.equal(whole.useOf(k).writes) {
-			return reply, false
-		}
-	}
-	return reply, true
+	return merged.reply(), !slices.Contains(differs, true)
 }

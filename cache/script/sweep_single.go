@@ -70,14 +70,17 @@ type SweepCall struct {
 
 // SweepOutcome is the result of a SingleSweep.
 type SweepOutcome struct {
-	Reply    resp.Value
-	Fault    string   // if set, the error to send instead of Reply
-	Wrote    bool     // a key may have changed
-	PerShard bool     // nothing has changed, and the caller has to continue with Plan.Sweep
-	Pinned   bool     // PerShard is valid only for the shards that were tried; see SingleSweep.Pin
-	Outgrown bool     // nothing has changed, and the caller has to begin a new sweep without an Allowance
-	Denials  []Denial // see Invocation
+	reply    resp.Value // may have packed arrays
+	Fault    string     // if set, the error to send instead of the reply
+	Wrote    bool       // a key may have changed
+	PerShard bool       // nothing has changed, and the caller has to continue with Plan.Sweep
+	Pinned   bool       // PerShard is valid only for the shards that were tried; see SingleSweep.Pin
+	Outgrown bool       // nothing has changed, and the caller has to begin a new sweep without an Allowance
+	Denials  []Denial   // see Invocation
 }
+
+// AppendReply appends the reply for the client.
+func (o *SweepOutcome) AppendReply(to *resp.Reply) { appendPacked(to, o.reply) }
 
 // SingleSweep plans the commands, called parts, that a sweep sends to the shards. The caller repeats Advance, Part and
 // Add until no parts remain.
@@ -251,7 +254,7 @@ func (s *SingleSweep) finish() {
 		s.redoWithoutVanished(t)
 		return
 	}
-	s.Outcome.Reply = t.reply
+	s.Outcome.reply = t.reply
 	s.Outcome.Denials = t.invocation.Denials
 	for _, line := range t.logs {
 		s.store.Log(line.level, line.text)

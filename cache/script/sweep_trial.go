@@ -71,7 +71,10 @@ type trial struct {
 	command []byte      // buffer for the current command in RESP
 	options []byte      // options of the last valid SCAN, in RESP
 
-	// usedKeys and uses are allocated on first use, after the large reply to KEYS has been freed.
+	// unread holds the keys that the current scan has found. Its reply ends after their count, and the script's strings
+	// share the sweep's names, because two more copies of each would exceed sweptKeyBytes.
+	unread []*sweptKey
+
 	usedKeys  []*sweptKey // the keys that the script has used, in order of first use
 	listed    int         // how many keys the script's scans have added since usedKeys was last grown
 	uses      []keyUse    // by sweptKey.number
@@ -128,7 +131,7 @@ func (s *SingleSweep) try(v view) *trial {
 	e.conditions.anchored = v.has != nil
 	e.run(cache.NewKeyspace(layout).All(), c, call.Script, nil, call.Args[3:])
 
-	reply, _, err := resp.Decode(out.AppendTo(nil))
+	reply, err := packedReply(&out)
 	t.reply = reply
 	t.exhausted = t.exhausted || err != nil
 	s.trials++
@@ -414,9 +417,14 @@ func (t *trial) scan(cmd *cache.Command, args [][]byte) {
 		keys = slices.DeleteFunc(t.present, gone)
 	}
 	e.reply.Array(len(keys))
-	for _, k := range keys {
-		e.reply.BulkString(k.name)
-	}
+	t.unread = keys
+}
+
+// nextName returns the name of the next key that the current scan has found.
+func (t *trial) nextName() string {
+	name := t.unread[0].name
+	t.unread = t.unread[1:]
+	return name
 }
 
 // acceptsOptions reports whether a SCAN has valid options. Otherwise it appends the error.

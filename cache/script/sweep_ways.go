@@ -48,6 +48,9 @@ func (s *SingleSweep) end(w strategy, t *trial) {
 	case inEachShard:
 		s.Outcome.PerShard = true
 	}
+	if w == undivided || w == inOneSlot { // the real run lists the keys again, and may need their memory
+		s.lists, s.keys, s.held = nil, keyTable{}, 0
+	}
 }
 
 // choose picks the strategy after a trial t that was missing nothing.

@@ -168,4 +168,4 @@ func (w *singleSweepPlan) add(reply resp.Value) {
 	w.perShard.division.changed = w.sweep.Outcome.Wrote
 }
 
-func (w *singleSweepPlan) join(to *resp.Reply) { to.Value(w.sweep.Outcome.Reply) }
+func (w *singleSweepPlan) join(to *resp.Reply) { w.sweep.Outcome.AppendReply(to) }
