@@ -26,10 +26,11 @@ type Event struct {
 	Lost bool
 
 	// Only for a message:
-	Message MessageKind
-	Channel string
-	Time    Millis // of the log entry, if Logged.Shared is set
-	Count   *int64 // see Call.Count; may be nil
+	Message  MessageKind
+	HasEpoch bool // the log entry has at least epochsLevel, if Logged.Shared is set
+	Channel  string
+	Time     Millis // of the log entry, if Logged.Shared is set
+	Count    *int64 // see Call.Count; may be nil
 }
 
 // MessageKind says whether an event is a message of a script or a transaction. Its Key is the text of the message then.
@@ -121,10 +122,13 @@ func (s *Space) ShardMessage(c *Call, channel, message string) {
 // messagesLevel is the first level on which all replicas note the messages of an entry.
 const messagesLevel = 8
 
+// epochsLevel is the first level on which the order of messages does not depend on the clocks of the nodes.
+const epochsLevel = 13
+
 func (s *Space) message(c *Call, kind MessageKind, channel, message string) {
 	e := Event{Key: message, Channel: channel, Message: kind, Seed: c.Seed, Step: c.Step, Logged: c.Logged}
 	if e.Logged.Shared = c.Logged.Shared && !c.Below(messagesLevel); e.Logged.Shared {
-		e.Time = c.Now
+		e.Time, e.HasEpoch = c.Now, !c.Below(epochsLevel)
 	} else if c.Marks&Unheard != 0 {
 		return
 	}

@@ -1,14 +1,17 @@
 package clustertest
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"slices"
 	"time"
 
+	"duva/cluster/member/groups"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -70,6 +73,7 @@ type process struct {
 	// skipped is the last time that this process may have skipped messages, or 0. That happens when the first probe
 	// arrives from an older process that has already published.
 	skipped time.Duration
+	headed  map[int]time.Duration      // when it first heard each shard's head; see broadcast.Head
 	reached map[*process]time.Duration // when the last frame from each other process arrived
 	expired time.Duration              // messages sent up to this time may no longer be resent; 0 if none
 	gaveUp  map[string]time.Duration   // by node ID, until when this process considered the node dead
@@ -118,6 +122,26 @@ func (p *process) noteReached(from *process, now time.Duration) {
 	p.reached[from] = now
 }
 
+// noteHead records that p has learned the last message of a shard.
+func (p *process) noteHead(shard int, now time.Duration) {
+	if p.headed == nil {
+		p.headed = map[int]time.Duration{}
+	}
+	p.headed[shard] = cmp.Or(p.headed[shard], now)
+}
+
+// justHeardHead reports whether the server has just learned the last message of a shard for the first time, either from
+// the leader or by becoming the leader. The latter leaves no trace, so it counts for the next disconnection.
+func (s *server) justHeardHead() bool {
+	for _, r := range s.member.Audit().Groups {
+		if shard := groups.Shard(r.Group); shard >= 0 && r.View.Settled {
+			s.process.noteHead(shard, s.w.Elapsed())
+		}
+	}
+	recent := func(at time.Duration) bool { return s.w.Elapsed() <= s.runsAfter(at)+closeTime }
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.process.headed)), recent)
+}
+
 // noteFrame records a frame that the server's current process has received.
 func (s *server) noteFrame(from *process, f peer.Frame) {
 	s.process.noteReached(from, s.w.Elapsed())
@@ -128,6 +152,12 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 		older := from.began < here.began || age > here.age() // a suspend stops a process's clock, so check both
 		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
 			here.skipped = s.w.Elapsed()
+		}
+	}
+	const leading, headsAt, headBytes = 1 << 6, 34, 26 // likewise
+	if f.Kind == peer.Broadcast && f.Body[0] == probe && f.Body[1]&leading != 0 {
+		for i := range int(binary.LittleEndian.Uint16(f.Body[headsAt:])) {
+			s.process.noteHead(int(binary.LittleEndian.Uint16(f.Body[headsAt+2+i*headBytes:])), s.w.Elapsed())
 		}
 	}
 	if !s.w.subscribes || f.Kind.Purpose() != peer.Data {
@@ -244,7 +274,7 @@ func (d *disconnections) needless() string {
 
 // excuses returns the messages that would justify s, a running member, in disconnecting a subscriber now.
 func (d *disconnections) excuses(s *server) (all []excuse) {
-	here := s.process
+	here, headed := s.process, s.justHeardHead()
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	// After the random faults, if every server has a replica of every shard, the log delivers the messages of a node
 	// that is cut off.
@@ -260,6 +290,8 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.writes && m.at <= here.snapshot:
 			why = "a snapshot may have replaced a message"
+		case m.writes && m.at < here.began && headed:
+			why = "only a leader can tell a new process which messages are older than it"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber on this process can see a gap
 		case m.at >= here.began && m.at < d.w.Elapsed()-here.age():
 			why = "a suspend has made a message seem older than the process"

@@ -88,7 +88,7 @@ func (n *Node) queueEvents(all []cache.Event) {
 		e := &all[i]
 		if n.hasPlace(e) {
 			last := &n.logOf(int(e.Logged.Shard)).lastMessage
-			next := last.Next(uint32(e.Logged.Shard), e.Logged.Index, e.Time)
+			next := last.Next(uint32(e.Logged.Shard), e.Logged.Index, e.Time, e.HasEpoch)
 			h.places, *last = append(h.places, messagePlace{next, *last, pasts.of(n, e)}), next
 		} else if e.Logged.Shared {
 			pasts.omit(n, e)

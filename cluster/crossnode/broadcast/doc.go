@@ -31,9 +31,9 @@
 //	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) |
 //	| [places (48)] | [causes] | channel | text |
 //
-// Numbers are little-endian. See type frame for the fields. The places are Message.Place and Message.After, each
-// encoded as the fields of [Place] in order. The causes are prefixed with their length in bytes (2); see cause.go. A
-// probe's text holds a count (4), the stream's last place in each shard, and then the result of Hub.gapOf.
+// Numbers are little-endian. See type frame for the fields. The places are Message.Place and Message.After; see
+// appendPlace. The causes are prefixed with their length in bytes (2); see cause.go. A probe's text holds its sender's
+// heads, if any (see [Head]), a count (4), the stream's last place in each shard, and then the result of Hub.gapOf.
 //
 // # Limits
 //
@@ -44,7 +44,8 @@
 // message therefore also delays the messages of other clients' writes. If an entry doesn't list its dependencies, a
 // subscriber is disconnected if a log may have overtaken a stream; see [Lead].
 //
-// Entry timestamps are used only where there is no better evidence; see Merger.historic and Place.before.
+// From level.Epochs on, no clock decides whether a message is old or new; see start.go and [Place]. Entry timestamps
+// only order the messages of different shards when there is no better evidence, and reveal that a log has lost entries.
 //
 // # Design
 //

@@ -26,6 +26,7 @@ const (
 	placed                    // message: it includes places
 	caused                    // message: it includes causes
 	holding                   // message: its publisher will wait at least holdTime for this receiver's receipt
+	leading                   // probe: its text starts with heads; see appendHeads
 )
 
 // frame is a decoded frame of any kind.
@@ -99,15 +100,25 @@ func (f frame) encode() []byte {
 	return append(append(b, f.channel...), f.text...)
 }
 
+// indexBits is the width of an encoded Place.Index.
+const indexBits = 48
+
+// appendPlace appends the encoding of p. A release without epochs reads log and epoch as the high bytes of the
+// preceding fields, which is harmless because they are 0 at its levels.
+//
+//	| shard (2) | log (2) | number (4) | index (6) | epoch (2) | time (8) |
 func appendPlace(b []byte, p Place) []byte {
 	le := binary.LittleEndian
-	b = le.AppendUint32(le.AppendUint32(b, p.Shard), p.Number)
-	return le.AppendUint64(le.AppendUint64(b, p.Index), uint64(p.Time))
+	b = le.AppendUint32(le.AppendUint16(le.AppendUint16(b, uint16(p.Shard)), p.Log), p.Number)
+	return le.AppendUint64(le.AppendUint64(b, p.Index|uint64(p.Epoch)<<indexBits), uint64(p.Time))
 }
 
 func parsePlace(b []byte) Place {
 	le := binary.LittleEndian
-	return Place{Shard: le.Uint32(b), Number: le.Uint32(b[4:]), Index: le.Uint64(b[8:]), Time: int64(le.Uint64(b[16:]))}
+	return Place{
+		Shard: uint32(le.Uint16(b)), Log: le.Uint16(b[2:]), Number: le.Uint32(b[4:]),
+		Index: le.Uint64(b[8:]) & (1<<indexBits - 1), Epoch: le.Uint16(b[14:]), Time: int64(le.Uint64(b[16:])),
+	}
 }
 
 func parsePlaces(b []byte) (places []Place) {
@@ -115,6 +126,27 @@ func parsePlaces(b []byte) (places []Place) {
 		places = append(places, parsePlace(b))
 	}
 	return places
+}
+
+// appendHeads appends a count (2), and then each head's shard (2) and place.
+func appendHeads(b []byte, heads []Head) []byte {
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(heads)))
+	for _, h := range heads {
+		b = appendPlace(binary.LittleEndian.AppendUint16(b, uint16(h.Shard)), h.Last)
+	}
+	return b
+}
+
+// cutHeads is the inverse of appendHeads. It also returns the rest of b.
+func cutHeads(b []byte) (heads []Head, rest []byte) {
+	if len(b) < 2 {
+		return nil, nil
+	}
+	count := int(binary.LittleEndian.Uint16(b))
+	for rest = b[2:]; len(heads) < count && len(rest) >= 2+placeBytes; rest = rest[2+placeBytes:] {
+		heads = append(heads, Head{uint32(binary.LittleEndian.Uint16(rest)), parsePlace(rest[2:])})
+	}
+	return heads, rest
 }
 
 // cutPlaces splits a probe's text after its first list of places, which is prefixed with a count.

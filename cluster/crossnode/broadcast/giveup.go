@@ -72,7 +72,7 @@ func (g *Merger) timeoutTicks(w *waiting) int {
 	case !g.readable(m) && g.willApply(m.Place):
 		return logTicks
 	case g.lacksPredecessor(m) && g.historic(m.After) && g.readable(m) && !g.awaitsSender(m.After):
-		return graceTicks // the predecessor can still arrive only if clocks are skewed
+		return graceTicks // the predecessor can still arrive only if its stream is slow
 	case g.lacksPredecessor(m) && g.Coming(m.After):
 		return logTicks
 	// After WaitTimeout, the replicas have had time to relay the predecessor, so only a stream could still have it.
@@ -208,7 +208,7 @@ func (g *Merger) skipGap(m *Message) {
 		return
 	}
 	l := g.log(m.After.Shard)
-	if !g.historic(m.After) { // its channel is unknown, so any subscriber may have missed it
+	if !g.historic(m.After) || l.guesses(m.After) { // its channel is unknown, so any subscriber may have missed it
 		g.subscribers.DropAll()
 		l.settled = m.After
 	}

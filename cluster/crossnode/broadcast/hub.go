@@ -50,11 +50,12 @@ type Audience struct {
 	Member bool   // this node is a member, so the others send their messages to it
 
 	Removed bool // this node was removed from the cluster
+	Epochs  bool // the cluster has reached level.Epochs, so probes may include heads
 }
 
 // Equal reports whether a and b are the same.
 func (a Audience) Equal(b Audience) bool {
-	return a.Self == b.Self && a.Member == b.Member && a.Removed == b.Removed &&
+	return a.Self == b.Self && a.Member == b.Member && a.Removed == b.Removed && a.Epochs == b.Epochs &&
 		slices.Equal(a.Peers, b.Peers)
 }
 
@@ -70,6 +71,9 @@ type Ports interface {
 	// Passed and Coming call the Merger methods of the same names.
 	Passed(p Place) bool
 	Coming(p Place) bool
+	// Heads returns the heads to send with a probe, and HeardHead receives each of a peer's. See Merger.Heads.
+	Heads() []Head
+	HeardHead(h Head)
 	// Missed reports that some messages from another node will never be delivered. It is called before any later
 	// message is delivered. The argument holds, for each shard, the place of the last message that the node has sent.
 	Missed(last []Place)
@@ -198,6 +202,13 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	s.node = from
 	if r := h.receiverOf(from); r != nil {
 		r.stream = f.stream
+	}
+	if f.flags&leading != 0 {
+		var heads []Head
+		heads, f.text = cutHeads(f.text)
+		for _, head := range heads {
+			h.ports.HeardHead(head)
+		}
 	}
 	last, gap := cutPlaces(f.text)
 	switch {

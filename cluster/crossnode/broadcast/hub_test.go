@@ -18,6 +18,8 @@ type end struct {
 	sent  time.Duration // likewise
 
 	missed []Place
+
+	heads, heardHeads []Head
 }
 
 func newEnd() *end {
@@ -29,6 +31,9 @@ func newEnd() *end {
 
 func (e *end) Send(_ NodeID, frame []byte) { e.out = append(e.out, frame) }
 func (e *end) Missed(last []Place)         { e.got, e.missed = append(e.got, "gap"), last }
+
+func (e *end) Heads() []Head    { return e.heads }
+func (e *end) HeardHead(h Head) { e.heardHeads = append(e.heardHeads, h) }
 
 func (e *end) Follow(causes []Cause, done func()) {
 	e.Hub.Follow(causes, 0)

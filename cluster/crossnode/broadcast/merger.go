@@ -44,6 +44,7 @@ type Subscribers interface {
 
 	// Now returns the cluster time in Unix milliseconds. Began returns the cluster time of startup or of the last
 	// Reset. It is computed backward from the current time, because a node learns the cluster time only after startup.
+	// Neither decides whether a message with an epoch is old or new.
 	Now() int64
 	Began() int64
 }
@@ -102,10 +103,11 @@ type logOrder struct {
 	passed   Place      // the last message that was pushed or given up on; zero if none
 	settled  Place      // stream copies of this and earlier messages are no longer needed
 	applied  Place      // the last message that this node's replica has applied
-	replayed Place      // the last message that was found to be historic
-	rewound  Place      // the last message before the log's clock was set back
+	rewound  Place      // the last message before the log's clock was set back; see Merger.reaches
+	former   Place      // the last message that passed before the log restarted from scratch
 	waiting  []*waiting // stream copies, sorted by place
 	expected []*waiting // log copies of messages that have not passed, sorted by place
+	logStart
 }
 
 const (
@@ -156,7 +158,7 @@ func (g *Merger) Applied(p Place) {
 	g.skipReplay(p)
 	l := g.log(p.Shard)
 	l.noteRewind(l.applied, p)
-	l.applied = p
+	l.applied, l.head = p, p
 	// If p has already passed, drop the log copies that have lower indexes. The log has not restarted, so they only
 	// look newer than p because its clock was set back. See passExpected.
 	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {
@@ -171,8 +173,8 @@ func (g *Merger) Expect(m Message, text string) {
 	switch {
 	case g.discardReplay(&m): // a replay of an old message, which clients got on earlier connections
 	// This is a replay too, although a clock that was set back makes it look newer.
-	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began():
-	case g.reaches(l.passed, m.Place), g.isSettled(&m): // the stream copy arrived first
+	case m.Place.Epoch == 0 && m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began():
+	case g.reaches(l.passed, m.Place), g.isSettled(&m), l.former.covers(m.Place): // the stream copy arrived first
 	case l.expects(m.Place): // a duplicate, since other nodes relay their log copies too
 	default:
 		m.Text, m.logged = nil, true
@@ -205,7 +207,7 @@ func (g *Merger) Reset(missed ...Place) {
 		if n := len(l.waiting); n > 0 { // the waiting messages are discarded, so they count as missed too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
 		}
-		*l = logOrder{shard: l.shard, applied: l.applied, rewound: l.rewound, settled: cmp.Or(l.passed, l.settled)}
+		l.passed, l.settled, l.waiting, l.expected = Place{}, cmp.Or(l.passed, l.settled), nil, nil
 		if l.settled.before(l.applied) { // these writes precede any future subscription
 			l.settled = l.applied
 		}
@@ -435,7 +437,8 @@ func (g *Merger) pass(m *Message) int {
 	switch {
 	case g.reaches(l.settled, m.Place): // a push would duplicate it, but its publisher still needs the count
 		return g.subscribers.Count(*m)
-	case g.reaches(l.passed, m.Place): // subscribers would mistake it for newer than a later write they have seen
+	// subscribers would mistake it for newer than a later write they have seen
+	case g.reaches(l.passed, m.Place), l.former.covers(m.Place):
 		g.subscribers.Drop(*m)
 		return 0
 	}

@@ -354,7 +354,7 @@ func TestAFullMergerDoesNotWait(t *testing.T) {
 
 func TestPlacesTravelWithTheirMessage(t *testing.T) {
 	sent := frame{kind: message, flags: placed, count: 1, channel: []byte("c"), text: []byte("text")}
-	sent.place, sent.after = Place{1, 2, 3, 4}, Place{5, 6, 7, 8}
+	sent.place, sent.after = Place{1, 2, 3, 4, 5, 6}, Place{7, 8, 9, 10, 0, 0}
 	body := sent.encode()
 	got, ok := parse(body)
 	assert.True(t, ok)
@@ -362,9 +362,16 @@ func TestPlacesTravelWithTheirMessage(t *testing.T) {
 	_, ok = parse(body[:headBytes+placeBytes])
 	assert.False(t, ok)
 
-	stored, err := ParsePlace(sent.place.String())
-	assert.NoError(t, err)
-	assert.Equal(t, sent.place, stored)
+	for text, want := range map[string]Place{"1 3 2 4 5 6": sent.place, "7 9 8 10": sent.after} {
+		assert.Equal(t, text, want.String())
+		stored, err := ParsePlace(text)
+		assert.NoError(t, err)
+		assert.Equal(t, want, stored)
+	}
+	for _, damaged := range []string{"1 3 2", "1 3 2 4 5", "1 3 2 4 x"} {
+		_, err := ParsePlace(damaged)
+		assert.Error(t, err, damaged)
+	}
 }
 
 func TestANewReplicaDoesNotRepeatAMessageFromBeforeTheClockWasSetBack(t *testing.T) {

@@ -228,7 +228,10 @@ func (h *Hub) Tick(now time.Duration) {
 func (h *Hub) probe(r *receiver, now time.Duration) {
 	r.trip.asked = cmp.Or(r.trip.asked, now)
 	f := frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now}
-	f.text = binary.LittleEndian.AppendUint32(nil, uint32(len(h.lastSent)))
+	if heads := h.ports.Heads(); len(heads) > 0 {
+		f.flags, f.text = leading, appendHeads(nil, heads)
+	}
+	f.text = binary.LittleEndian.AppendUint32(f.text, uint32(len(h.lastSent)))
 	for _, p := range h.lastSent {
 		f.text = appendPlace(f.text, p.Place)
 	}
