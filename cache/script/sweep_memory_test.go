@@ -39,7 +39,7 @@ func TestASweepBeyondItsLimitsStaysWithinItsEstimate(t *testing.T) {
 			Script: script, Plan: s.store.Plan(script, args, 1, 2), Cmd: s.store.Table.Lookup(args[0]), Args: args,
 			Conditions: Conditions{Rules: "+@all"}, Level: 13, Proto: 2, Layout: s.space.Layout(), Shards: []int{0},
 		})
-		sweep.Advance(64 << 20)
+		sweep.Advance(64<<20, 64<<20)
 
 		before := liveHeap()
 		for i := range keys {
@@ -47,7 +47,7 @@ func TestASweepBeyondItsLimitsStaysWithinItsEstimate(t *testing.T) {
 			sweep.addPage(sweep.queries[0], name, decimal(len(name)))
 		}
 		sweep.exceeded = true
-		sweep.Advance(64 << 20)
+		sweep.Advance(64<<20, 64<<20)
 		require.Equal(t, inEachShard, sweep.strategy)
 		require.NotZero(t, probe.peak)
 		assert.Less(t, probe.peak-before, int(sweep.Held()), "return %s", result)

@@ -276,6 +276,9 @@ func (s *SingleSweep) Part(i int) [][]byte {
 		return nil
 	}
 	r, room := s.requests[i], min(s.room, cmp.Or(s.Allowance, s.room))-s.held
+	if r.kind == listKeys {
+		room = min(room, s.listRoom-s.listed)
+	}
 	if !r.alone {
 		room /= int64(min(len(s.requests), maxSweepWave))
 	}
@@ -415,7 +418,7 @@ func (s *SingleSweep) addLists(r request, end int, result []resp.Value) {
 
 // addPage records one page from listScript.
 func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
-	list := s.lists[q]
+	list, before := s.lists[q], s.held
 	for digits := range bytes.SplitSeq(sizes, []byte(" ")) {
 		size, _ := resp.ParseInt(digits)
 		k := s.key(q.db, names[:size])
@@ -430,6 +433,7 @@ func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
 		s.held += 8 // a pointer
 	}
 	s.lists[q] = list
+	s.listed += s.held - before
 }
 
 // repeatAlone retries a request that ran out of memory, with the whole budget. If it already had that, the sweep has

@@ -91,6 +91,9 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 		t := s.try(first)
 		return (t.exhausted || s.engine.sweep.errText == errSweepWrites) && !t.incomplete()
 	}
+	if whole.reply.Kind == resp.KindArray { // its elements are not compared, and may be all the keys
+		whole.reply = resp.Value{Kind: resp.KindArray}
+	}
 	parts := []view{first}
 	for i := range int32(sampleParts) {
 		parts = append(parts, view{has: func(k *sweptKey) bool { return k != keys[0] && k.number%sampleParts == i }})

@@ -105,6 +105,8 @@ type SingleSweep struct {
 	asked     detail // allAnswers as of the last time that keys were fetched, or noDetail before that
 
 	room, held  int64 // memory limit for lists and keys, and their estimated size, in bytes
+	listRoom    int64 // limit for listed
+	listed      int64 // the part of held that the lists have added
 	trials      int
 	steps       int64 // total for all trials
 	onePage     bool  // SCAN ignores its COUNT
@@ -136,9 +138,10 @@ func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 	}
 }
 
-// Advance plans more parts once all pending ones have replies. room is the memory that the sweep may use, in bytes.
-func (s *SingleSweep) Advance(room int64) {
-	s.room = room
+// Advance plans more parts once all pending ones have replies. room is the memory that the sweep may use, in bytes,
+// and listRoom is how much of that its lists may take.
+func (s *SingleSweep) Advance(room, listRoom int64) {
+	s.room, s.listRoom = room, listRoom
 	for s.strategy == undecided {
 		if s.Allowance != 0 && (s.exceeded || s.held > s.Allowance) {
 			s.requests = nil

@@ -58,7 +58,7 @@ func TestScenarioClocksThatJumpAheadSkipNoMessage(t *testing.T) {
 
 func TestScenarioAStalledStreamRepeatsNoMessageAfterTheClocksWereSetBack(t *testing.T) {
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
-		leader, followers := w.roles()
+		_, followers := w.roles()
 		listener := w.talk(followers[0])
 		listener.say("SUBSCRIBE " + announcedKey)
 		w.setClocks(5 * time.Second)
@@ -68,7 +68,7 @@ func TestScenarioAStalledStreamRepeatsNoMessageAfterTheClocksWereSetBack(t *test
 			s.host.Ahead = 0
 		}
 		w.pass(time.Second)
-		w.talk(leader).announce("after")
+		w.talk(followers[1]).announce("after")
 		w.pass(2 * time.Second)
 		w.net.heal()
 		w.pass(3 * time.Second)

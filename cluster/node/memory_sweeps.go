@@ -62,6 +62,8 @@ func (m sweepMemory) Book(client, bytes int64) (room, allowance int64) {
 	return room, ledger.SweepAllowance(others)
 }
 
+func (m sweepMemory) ListRoom() int64 { return m.node.memory.sheet().RoomForSweepLists() }
+
 func (m sweepMemory) TakeTurn(client int64) bool {
 	all := &m.node.memory.sweeps
 	all.mu.Lock()

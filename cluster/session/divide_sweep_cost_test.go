@@ -71,6 +71,21 @@ func TestASweepWithoutRoomForItsCopiesRunsInEachShardUnlessThatIsWrong(t *testin
 	assert.Equal(t, ":800", w.eval(findKeys+deleteOnes+"return n", "c:*"))
 }
 
+// tightSweeps is the SweepMemory of a node that has room to list about 400 keys.
+type tightSweeps struct{ unbookedSweeps }
+
+func (tightSweeps) ListRoom() int64 { return 56 << 10 }
+
+func TestASweepWithoutRoomForItsListsRunsInEachShardUnlessThatIsWrong(t *testing.T) {
+	w := newSweepWorld(t)
+	w.world.shared.Sweeps = tightSweeps{}
+	w.fill("c:", 1200)
+	assert.Contains(t, w.eval(findKeys+guardKeys+deleteKeys+"return n", "c:*"), "nothing has changed")
+	assert.Len(t, w.value("EVAL", findKeys+deleteOnes+"return all", "0", "c:*").List, 1200)
+	assert.Equal(t, []string{"ask", "sweep"}, slices.Compact(w.anchors))
+	assert.Equal(t, ":0", w.other("DBSIZE"))
+}
+
 func TestASweepListsAnyNameAndCountsEachKeyOnce(t *testing.T) {
 	w := newSweepWorld(t)
 	w.value("MSET", "", "1", "c: 1 2", "1", "c:\x00\r\n", "1", "c:a", "1")

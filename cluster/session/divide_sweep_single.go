@@ -14,6 +14,8 @@ type SweepMemory interface {
 	// Book records how many bytes a client's sweep is using. It returns room, the maximum for any sweep, and allowance,
 	// the maximum that this sweep may use without a turn. allowance is 0 if the sweep already holds a turn.
 	Book(client, bytes int64) (room, allowance int64)
+	// ListRoom returns how much of a sweep's room its lists of keys may take.
+	ListRoom() int64
 	// TakeTurn queues a booked sweep for a turn, and reports whether the sweep now holds one.
 	TakeTurn(client int64) bool
 	// Release ends the client's booking, if any.
@@ -24,6 +26,7 @@ type SweepMemory interface {
 type unbookedSweeps struct{}
 
 func (unbookedSweeps) Book(_, _ int64) (room, allowance int64) { return 64 << 20, 0 }
+func (unbookedSweeps) ListRoom() int64                         { return 64 << 20 }
 func (unbookedSweeps) TakeTurn(int64) bool                     { return true }
 func (unbookedSweeps) Release(int64)                           {}
 
@@ -123,7 +126,7 @@ func (w *singleSweepPlan) advance() {
 		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room))
 	}
 	w.sweep.Allowance = allowance
-	w.sweep.Advance(room)
+	w.sweep.Advance(room, s.shared.Sweeps.ListRoom())
 	s.shared.Sweeps.Book(s.id, w.sweep.Held())
 }
 

@@ -103,6 +103,13 @@ func (s *Sheet) RoomForSweeps() (room int64, concurrency int) {
 	return room, int(min(max((left-s.freeMaxMemory())/(4*maxSweepBytes), 1), math.MaxInt32))
 }
 
+// RoomForSweepLists returns how much of a sweep's memory limit its lists of keys may take. It is lower than that limit
+// only if memory is tight. A script that receives all those keys at once then needs the rest for its own tables, its
+// result and the garbage, none of which the sweep can estimate.
+func (s *Sheet) RoomForSweepLists() int64 {
+	return min(max(s.peakHeadroom(Sweeps)/3*2, minSweepBytes), maxSweepBytes)
+}
+
 // SweepAllowance returns how much memory a sweep may use without taking one of the concurrency slots from
 // RoomForSweeps, given the total used by all other such sweeps. The result is normally enough for 5,000 keys, and
 // always for several hundred.

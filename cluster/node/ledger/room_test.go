@@ -118,13 +118,14 @@ func TestScriptsThatMustStayLeaveLessToUnreadMessages(t *testing.T) {
 
 func TestOnlyALargeMachineHasTurnsForSeveralSweeps(t *testing.T) {
 	for _, tt := range []struct {
-		ram, room int64
-		turns     int
-	}{{110, 8, 1}, {174, 50, 1}, {500, 64, 1}, {4096, 64, 14}} {
+		ram, room, lists int64
+		turns            int
+	}{{110, 8, 8, 1}, {174, 50, 33, 1}, {224, 64, 64, 1}, {500, 64, 64, 1}, {4096, 64, 64, 14}} {
 		s := sheetOf(tt.ram*mib, 100*mib)
 		s.Bytes[Keys], s.Bytes[Sweeps] = 100*mib, 30*mib
 		room, turns := s.RoomForSweeps()
 		assert.Equal(t, tt.room*mib, room, tt.ram)
+		assert.Equal(t, tt.lists, s.RoomForSweepLists()/mib, tt.ram)
 		assert.Equal(t, tt.turns, turns, tt.ram)
 	}
 }
