@@ -64,8 +64,8 @@ func (s *Sheet) RoomForReplies() int64 {
 const minExportBytes = 4 << 20
 
 // RoomForExports returns how much working memory all conversions to Redis's form may use together; see
-// cache.ExportMemory. They can take minutes, so they leave a quarter of the free memory to other uses. The same limit
-// applies to each label query.
+// cache.ExportMemory. They can take minutes, so they leave a quarter of the free memory to other uses. Label queries
+// share this limit with them.
 func (s *Sheet) RoomForExports() int64 { return max(minExportBytes, s.headroom(ScriptSources)/4*3) }
 
 // minSheddableBacklog is the total backlog up to which MustShedSubscribers is always false. It equals the default soft
