@@ -7,6 +7,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/crossnode/broadcast"
+	"duva/cluster/level"
 	"duva/cluster/member/view"
 	"duva/cluster/node"
 	"duva/cluster/peer"
@@ -74,6 +75,7 @@ func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
 // showAudience tells the server which nodes receive its messages, if that has changed.
 func (a *memberActor) showAudience() {
 	now := a.neighbours.Audience(a.known(), a.life.forgotten, silentTime)
+	now.Epochs = a.topo.Level >= level.Epochs
 	for i, p := range now.Peers {
 		now.Peers[i].Dead = p.Link == 0 && a.m.dead(p.ID) // a process that stands still keeps its connections
 	}

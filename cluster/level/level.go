@@ -35,6 +35,7 @@ const FewMembers = 32
 // Level 13, of release 2.0.0.
 //
 //   - bloom.redisSizeLevel: BF.INFO reports the same size as Redis
+//   - cache.epochsLevel: the position of a write's Pub/Sub message has an epoch, also in snapshots
 //   - cache.mapsLevel: arrays, time series, vector sets, cuckoo filters, count-min sketches, Top-K lists and t-digests
 //     exist, with their exact encodings in snapshots, and an entry records their settings
 //   - cache.queuedLevel: the messages that a script publishes count toward its memory budget
@@ -54,6 +55,10 @@ const (
 	Pairs = 13
 
 	SnapshotBlocks = 13 // a snapshot with compressed values has most keys in blocks; see package dictsnapshot
+
+	// Epochs makes Pub/Sub independent of wall clocks: a message's position shows how often its log's clock was set
+	// back, and leaders tell the other nodes which messages are old. See package broadcast.
+	Epochs = 13
 
 	Policies = 13 // the meta group stores each member's maxmemory-policy
 
