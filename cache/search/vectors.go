@@ -38,10 +38,13 @@ func (f *field) appendVector(dst []byte, v []float32, blob []byte) []byte {
 	return appendChecksum(dst, blob)
 }
 
+// scansBeforePartition is enough that a bulk load or an occasional search leaves an index as it is.
+const scansBeforePartition = 500
+
 func (f *field) newSketches() *vector.Index {
 	spec := f.vector
 	if spec.Detailed = true; f.approximate() {
-		spec.PartitionFrom = vector.SkipsFrom(effort(0, 0))
+		spec.PartitionFrom, spec.PartitionAfter = vector.SkipsFrom(effort(0, 0)), scansBeforePartition
 	}
 	return vector.NewIndex(spec)
 }

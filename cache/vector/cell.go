@@ -112,6 +112,21 @@ func (x *Index) dissolveIfSparse(c *cell) {
 	}
 }
 
+// partitionedWrite is the extra cost of a write in a partitioned index, as the number of sketches that a scan reads in
+// the same time.
+const partitionedWrite = 20_000
+
+// weighPartition notes the number of sketches that partitioning would have saved an operation, which is negative for a
+// write. It partitions the index once the spec calls for that.
+func (x *Index) weighPartition(saved int) {
+	if x.partitioned || x.spec.PartitionFrom == 0 || x.Len() < x.spec.PartitionFrom || len(x.all) == 0 {
+		return
+	}
+	if x.savings = max(x.savings+saved, 0); x.savings >= x.spec.PartitionAfter*x.Len() {
+		x.partitioned, x.unhosted = true, uint32(x.ids.end())
+	}
+}
+
 // capacity returns the number of residents above which a cell splits. Every write compares its vector with all centers,
 // so their number must grow more slowly than the index. Full scans need cells only to shorten the residuals.
 func (x *Index) capacity() int {

@@ -54,9 +54,9 @@
 // cell that has split is dissolved too if its residents form distinct groups. A deletion fills its slot with another
 // sketch, and so leaves no tombstone.
 //
-// From [Spec.PartitionFrom] vectors, the index is partitioned. An [Approximate] search then visits the nearest cells
-// first, and stops when they no longer yield matches. For that purpose, every cell that splits is dissolved, and each
-// vector is also a guest of a second cell.
+// A large index can be partitioned; see [Spec]. An [Approximate] search then visits the nearest cells first, and stops
+// when they no longer yield matches. For that purpose, every cell that splits is dissolved, and each vector is also a
+// guest of a second cell.
 //
 // # Design
 //

@@ -27,10 +27,10 @@ type Index struct {
 	backlog  *cell   // the closed cell that Restore fills, or nil
 	sketches int
 
-	// partitioned is set once the index has reached Spec.PartitionFrom. Vectors whose ids are below unhosted may predate
-	// that, and still need to find their two cells.
+	// Vectors whose ids are below unhosted may predate the partitioning, and still need to find their two cells.
 	partitioned bool
 	unhosted    uint32
+	savings     int // see weighPartition
 
 	// The rest is scratch memory.
 	point, residual point
@@ -112,9 +112,7 @@ func (x *Index) admit(id uint32, v []float32) {
 	if !x.Has(id) {
 		x.ids.add(id)
 	}
-	if from := x.spec.PartitionFrom; from > 0 && x.Len() >= from && len(x.all) > 0 && !x.partitioned {
-		x.partitioned, x.unhosted = true, uint32(x.ids.end())
-	}
+	x.weighPartition(-partitionedWrite)
 }
 
 func (x *Index) mustFit(v []float32) {

@@ -124,3 +124,23 @@ func TestOverwritingEqualVectorsLeavesNoCellsBehind(t *testing.T) {
 		assert.LessOrEqual(t, len(o.all), 5)
 	}
 }
+
+func TestAnIndexIsPartitionedOnceSearchesOutweighWrites(t *testing.T) {
+	const dim, count = 8, 3000
+	r, o := rand.New(rand.NewPCG(1, 1)), newOwner(Spec{Dim: dim, Metric: L2, PartitionFrom: 100, PartitionAfter: 3})
+	for id := range uint32(count) {
+		o.set(id, gaussian(r, dim))
+	}
+	q := Query{Vector: gaussian(r, dim), K: 1, Radius: Anywhere}
+	for id := range uint32(20) {
+		o.set(id, gaussian(r, dim))
+		o.find(q)
+	}
+	require.Equal(t, count, o.sketches)
+	for range 20 {
+		o.find(q)
+	}
+	o.tidy()
+	o.check(t)
+	assert.Equal(t, 2*count, o.sketches)
+}

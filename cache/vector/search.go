@@ -151,6 +151,9 @@ func (s *Search) begin() (work int) {
 		s.stage = listing
 		return x.sketchWork()
 	}
+	if s.query.Mode == Approximate {
+		x.weighPartition(x.Len() - SkipsFrom(s.query.Effort))
+	}
 	s.selective = s.query.Mode == Approximate && x.partitioned && x.unhosted == 0 && x.backlog == nil &&
 		s.pays(float64(s.query.patience()))
 	return x.sketchWork() + s.ranking.rank(x.all, &e.query, x.spec.Metric)

@@ -24,6 +24,10 @@ type Spec struct {
 	// doubles the sketches, and makes writes several times as expensive. See [SkipsFrom].
 	PartitionFrom int
 
+	// PartitionAfter delays that until it would have saved the work of so many full scans. An index that is mostly
+	// written then keeps its cheap writes.
+	PartitionAfter int
+
 	// Detailed adds four bits per component, so that a search measures few vectors besides its matches. That pays if the
 	// vectors are large, or slow to reach.
 	Detailed bool
