@@ -28,7 +28,7 @@ func (s *Search) list() (work int) {
 		}
 		t := &s.entered[home.cell]
 		if e := &s.estimator; t.cell != c {
-			e.enter(c, e.query.dot(c, c), x.spec.Metric)
+			e.enter(c, e.query.dot(&c.center, &c.center), x.spec.Metric)
 			*t = cellTerms{c, e.offset, e.margin}
 			work += 100 + x.dim/8
 		}

@@ -38,14 +38,23 @@ const (
 	contrast = 2
 )
 
-// cell holds the sketches that share a center. The center never changes.
-type cell struct {
-	center  []int8 // rotated, in units of scale
-	scale   float32
-	closed  bool    // the cell accepts no vectors, and will be discarded once it is empty
-	squared float64 // the square of the center's length
-	inverse float64 // 1 divided by the center's length, or 0 if it has none
+// center is the point from which the residuals of a cell are measured. It never changes.
+type center struct {
+	components []int8 // rotated, in units of scale
+	scale      float32
+	squared    float64 // the square of its length
+	inverse    float64 // 1 divided by its length, or 0 if it has none
+}
 
+// squaredDistance returns about the square of the distance to p, given their inner product.
+func (c *center) squaredDistance(p *point, dot float64) float64 {
+	return p.squared + c.squared - mul(2, dot)
+}
+
+// cell holds the sketches that share a center.
+type cell struct {
+	center
+	closed bool   // the cell accepts no vectors, and will be discarded once it is empty
 	number uint32 // its position in Index.cells, from 1
 	fresh  int32  // fresh residents that have arrived since it last split; see place
 	peak   int32  // the most residents that it has had
@@ -53,16 +62,16 @@ type cell struct {
 }
 
 // open adds a cell, given its center before rotation.
-func (x *Index) open(center []float32) *cell {
+func (x *Index) open(mean []float32) *cell {
 	p := &x.point
-	p.set(center)
+	p.set(mean)
 	p.quantize(centerTop)
-	c := &cell{center: make([]int8, x.dim), scale: float32(p.scale)}
+	c := &cell{center: center{components: make([]int8, x.dim), scale: float32(p.scale)}}
 	c.lists[resident].detailed = x.spec.Detailed
 	for i, component := range p.quantized {
-		c.center[i] = int8(component)
+		c.components[i] = int8(component)
 	}
-	c.squared = mul(square(float64(c.scale)), float64(DotBytes(p.quantized, c.center)))
+	c.squared = mul(square(float64(c.scale)), float64(DotBytes(p.quantized, c.components)))
 	if c.squared > 0 {
 		c.inverse = 1 / math.Sqrt(c.squared)
 	}
@@ -72,15 +81,15 @@ func (x *Index) open(center []float32) *cell {
 	for int(c.number) >= len(x.cells) {
 		x.cells = append(x.cells, nil)
 	}
-	x.cells[c.number], x.all = c, append(x.all, c)
+	x.cells[c.number], x.all, x.centers = c, append(x.all, c), append(x.centers, c.center)
 	return c
 }
 
 func (x *Index) close(c *cell) { c.closed, x.draining = true, append(x.draining, c) }
 
 func (x *Index) discard(c *cell) {
-	x.cells[c.number] = nil
-	x.all = slices.DeleteFunc(x.all, func(other *cell) bool { return other == c })
+	i := slices.Index(x.all, c)
+	x.cells[c.number], x.all, x.centers = nil, slices.Delete(x.all, i, i+1), slices.Delete(x.centers, i, i+1)
 }
 
 // prefetchCells starts to load the cells of a small index. A search reads few sketches in each, so it would otherwise
@@ -93,7 +102,7 @@ func (x *Index) prefetchCells() {
 		prefetch.Value(c)
 	}
 	for _, c := range x.all {
-		prefetch.Value(&c.center[0])
+		prefetch.Value(&c.components[0])
 		c.prefetchLists()
 	}
 }
@@ -144,7 +153,7 @@ func (x *Index) place(id uint32, fresh bool, load Loader) (work int) {
 		metric = L2 // or the longest center would attract most vectors
 	}
 	x.point.quantize(queryTop)
-	work = x.sketchWork() + x.ranking.rank(x.all, &x.point, metric)
+	work = x.sketchWork() + x.ranking.rank(x, &x.point, metric)
 	home := x.ranking.nextOpen()
 	if x.replaceInPlace(id, home) {
 		return work
@@ -175,7 +184,7 @@ func (x *Index) replaceInPlace(id uint32, best rankedCell) bool {
 		return false
 	}
 	c := x.cells[old.cell]
-	if p.squaredDistance(c, p.dot(c, c)) > p.squaredDistance(best.cell, best.dot)*(1+negligible) {
+	if c.squaredDistance(p, p.dot(&c.center, &c.center)) > best.cell.squaredDistance(p, best.dot)*(1+negligible) {
 		return false
 	}
 	c.lists[resident].write(int(old.slot), p, c, x.spec.Metric)
@@ -198,7 +207,7 @@ func (x *Index) crowded(c *cell) bool {
 func (x *Index) secondCell(home rankedCell) (best *cell) {
 	r := &x.residual
 	r.reset(x.dim)
-	kernel.widen(r.rotated, home.cell.center, home.cell.scale)
+	kernel.widen(r.rotated, home.cell.components, home.cell.scale)
 	kernel.blend(r.rotated, x.point.rotated, -1, 1)
 	along, squared := dotAndSquare(x.point.rotated, r.rotated)
 	r.quantize(queryTop)
@@ -213,7 +222,7 @@ func (x *Index) secondCell(home rankedCell) (best *cell) {
 		if cost >= least {
 			continue
 		}
-		if cost += mul(weight, square(along-r.dot(c, c))); cost < least {
+		if cost += mul(weight, square(along-r.dot(&c.center, &c.center))); cost < least {
 			best, least = c, cost
 		}
 	}
@@ -251,25 +260,25 @@ type rankedCell struct {
 	dot  float64 // the inner product of its center and the quantized point
 }
 
-// rank orders cells, and returns the work done.
-func (r *ranking) rank(cells []*cell, p *point, m Metric) (work int) {
-	ahead, last := aheadCenterBytes/len(p.quantized)+1, len(cells)-1
+// rank orders the cells of x, and returns the work done.
+func (r *ranking) rank(x *Index, p *point, m Metric) (work int) {
+	ahead, last := aheadCenterBytes/len(p.quantized)+1, len(x.centers)-1
 	r.cells, r.order = r.cells[:0], r.order[:0]
-	for i, c := range cells {
-		prefetch.Value(&cells[min(i+2*ahead, last)].center)
-		dot := p.dot(c, cells[min(i+ahead, last)])
+	for i := range x.centers {
+		c := &x.centers[i]
+		dot := p.dot(c, &x.centers[min(i+ahead, last)])
 		distance := -dot
 		switch m {
 		case Cosine:
 			distance *= c.inverse
 		case L2:
-			distance = p.squaredDistance(c, dot)
+			distance = c.squaredDistance(p, dot)
 		}
-		r.cells = append(r.cells, rankedCell{c, dot})
+		r.cells = append(r.cells, rankedCell{x.all[i], dot})
 		r.order = append(r.order, candidate{id: uint32(i), bound: float32(distance)})
 	}
 	r.order.heapify()
-	return len(cells) * (12 + len(p.quantized)/32)
+	return len(x.all) * (12 + len(p.quantized)/32)
 }
 
 // next takes the nearest remaining cell. It returns the zero value if there is none.

@@ -57,7 +57,7 @@ func (d detail) set(from detail, dim int) {
 func (d detail) write(p *point, c *cell, m Metric, residual float64) {
 	dim := len(p.rotated)
 	gain := float32(1 / max(levelSpacing*math.Sqrt(residual/float64(dim)), tiny))
-	ru, cu, uu := kernel.encodeDetail(d.words(dim), p.rotated, c.center, c.scale, gain)
+	ru, cu, uu := kernel.encodeDetail(d.words(dim), p.rotated, c.components, c.scale, gain)
 	u := codeword{residual, float64(uu), float64(ru), float64(cu)}
 	d.terms.offset, d.terms.factor, d.terms.spread = u.terms(p, c, m)
 }

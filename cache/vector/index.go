@@ -21,10 +21,11 @@ type Index struct {
 	dim  int // components of a rotated vector
 	ids  directory
 
-	cells    []*cell // by number, with nil for unused numbers; empty while there are no sketches
-	all      []*cell // the same cells, without gaps
-	draining []*cell // the closed cells other than backlog, oldest first
-	backlog  *cell   // the closed cell that Restore fills, or nil
+	cells    []*cell  // by number, with nil for unused numbers; empty while there are no sketches
+	all      []*cell  // the same cells, without gaps
+	centers  []center // copies of their centers, which a ranking reads without a cache miss for each cell
+	draining []*cell  // the closed cells other than backlog, oldest first
+	backlog  *cell    // the closed cell that Restore fills, or nil
 	sketches int
 
 	// Vectors whose ids are below unhosted may predate the partitioning, and still need to find their two cells.
@@ -69,7 +70,7 @@ func (x *Index) Bytes() int {
 	if x.partitioned {
 		lists = int(roles)
 	}
-	cellBytes := int(unsafe.Sizeof(cell{})) + x.dim + lists*size/2
+	cellBytes := int(unsafe.Sizeof(cell{})+unsafe.Sizeof(center{})) + x.dim + lists*size/2
 	scratch := 6*(cap(x.point.rotated)+cap(x.residual.rotated)) + x.ranking.bytes() + 8*(cap(x.cells)+cap(x.all))
 	total := int(unsafe.Sizeof(*x)) + x.ids.bytes() + x.sketches*size/lanes + len(x.all)*cellBytes + scratch
 	if x.spec.Detailed && len(x.all) > 0 {

@@ -32,7 +32,7 @@ func observe(spec Spec, count uint32) uint32 {
 	_ = binary.Write(sum, binary.LittleEndian, o.find(Query{Vector: next(), K: 5, Radius: Anywhere}))
 	e := &o.search.estimator
 	for _, c := range o.all {
-		e.enter(c, e.query.dot(c, c), spec.Metric)
+		e.enter(c, e.query.dot(&c.center, &c.center), spec.Metric)
 		for _, l := range c.lists {
 			for i, b := range l.blocks {
 				mask := kernel.scan(e, b, b)

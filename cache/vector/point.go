@@ -89,12 +89,7 @@ func (p *point) quantize(top float32) {
 	p.scale = 1 / float64(factor)
 }
 
-// dot returns the inner product of the quantized point and the center of c. It prefetches the center of next.
-func (p *point) dot(c, next *cell) float64 {
-	return mul(p.scale*float64(c.scale), float64(kernel.dotBytes(p.quantized, c.center, &next.center[0])))
-}
-
-// squaredDistance returns about the square of the distance to the center of c, given the result of dot.
-func (p *point) squaredDistance(c *cell, dot float64) float64 {
-	return p.squared + c.squared - mul(2, dot)
+// dot returns the inner product of the quantized point and c. It prefetches next.
+func (p *point) dot(c, next *center) float64 {
+	return mul(p.scale*float64(c.scale), float64(kernel.dotBytes(p.quantized, c.components, &next.components[0])))
 }

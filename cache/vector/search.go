@@ -156,7 +156,7 @@ func (s *Search) begin() (work int) {
 	}
 	s.selective = s.query.Mode == Approximate && x.partitioned && x.unhosted == 0 && x.backlog == nil &&
 		s.pays(float64(s.query.patience()))
-	return x.sketchWork() + s.ranking.rank(x.all, &e.query, x.spec.Metric)
+	return x.sketchWork() + s.ranking.rank(x, &e.query, x.spec.Metric)
 }
 
 // pays reports whether a selective search with the given patience is likely to read fewer sketches than a full scan.

@@ -90,7 +90,7 @@ func (l *list) add(id uint32, dim int) (slot int) {
 func (l *list) write(slot int, p *point, c *cell, m Metric) {
 	dim := len(p.rotated)
 	b, lane := l.at(slot)
-	rr, rs, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.center, c.scale)
+	rr, rs, cs := kernel.encode(b.signs(signBytes(dim))[column(lane):], p.rotated, c.components, c.scale)
 	signs := codeword{float64(rr), float64(dim), float64(rs), float64(cs)}
 	if b.offset[lane], b.factor[lane], b.spread[lane] = signs.terms(p, c, m); l.detailed {
 		l.detail(slot, dim).write(p, c, m, signs.residual)

@@ -16,7 +16,7 @@ func (o *owner) overestimates(v []float32, deviations float64) (n int) {
 	e.prepare(o.prepared(v), deviations)
 	e.limit = Anywhere
 	for _, c := range o.all {
-		e.enter(c, e.query.dot(c, c), o.spec.Metric)
+		e.enter(c, e.query.dot(&c.center, &c.center), o.spec.Metric)
 		for i, b := range c.lists[resident].blocks {
 			for mask := kernel.scan(e, b, b); mask != 0; mask &= mask - 1 {
 				lane := bits.TrailingZeros32(mask)
