@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -35,7 +34,7 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 	for _, r := range releases {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()
-			r.inModes(t, r.modesToOpen(), func(t *testing.T, m mode) {
+			r.inModes(t, storedModes, func(t *testing.T, m mode) {
 				files := stored{r, m}
 				if r.isRecorded() {
 					files.write(t)
@@ -44,22 +43,6 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 			})
 		})
 	}
-}
-
-// modesToOpen returns all stored modes. But a cluster takes seconds of CPU time, so in a short run, only the last
-// published release opens every kind of cluster. Earlier ones of its level have the same formats, and open nothing. The
-// others take turns.
-func (r release) modesToOpen() []mode {
-	turn := slices.Index(releases, r)
-	if !simtest.Short() || r.isRecorded() || r == lastPublished {
-		return storedModes
-	}
-	if r.level == lastPublished.level {
-		return nil
-	}
-	clusters := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers == 1 || !r.has(m) })
-	alone := slices.DeleteFunc(slices.Clone(storedModes), func(m mode) bool { return m.servers > 1 })
-	return append(alone, clusters[turn%len(clusters)])
 }
 
 // isRecorded reports whether this run writes the files of the release. Those of a published release never change.
