@@ -134,6 +134,7 @@ func (x *comparison) run() {
 func (x *comparison) runStep(s commandgen.Step) {
 	batch, calls := x.batchOf(s)
 	var wants [][]byte
+	overtaken := map[*cache.Call]bool{}
 	followsClock, halvings := x.oneIn(2), min(10, x.rand.IntN(40)) // a batch from a log keeps its time
 	for pauses := 0; batch.First != nil; pauses++ {
 		if followsClock {
@@ -144,8 +145,12 @@ func (x *comparison) runStep(s commandgen.Step) {
 		for i := len(wants); i < len(calls) && calls[i] != batch.First; i++ {
 			wants = append(wants, x.repeat(s.Commands[i], calls[i]))
 		}
-		if batch.First != nil {
+		if paused := batch.First; paused != nil {
+			before := x.labelReply(s.Commands[len(wants)], paused)
 			x.disturb()
+			if !bytes.Equal(before, x.labelReply(s.Commands[len(wants)], paused)) {
+				overtaken[paused] = true
+			}
 			if x.oneIn(100) {
 				x.tracef("the client disconnects")
 				batch.Abandon()
@@ -155,10 +160,22 @@ func (x *comparison) runStep(s commandgen.Step) {
 	}
 	for i, want := range wants {
 		got := x.replyOf(calls[i])
-		if calls[i].Cmd.Name != "object|idletime" { // a job uses its keys when it begins
+		if calls[i].Cmd.Name != "object|idletime" && !overtaken[calls[i]] { // a job uses its keys when it begins
 			x.compareReplies("in slices", s.Commands[i], want, got)
 		}
 	}
+}
+
+// labelReply returns the reply that a paused call would get now if it is a label query, and otherwise nil. A long label
+// query sees each series at an instant of its own, so it has a single right reply only while its series don't change.
+func (x *comparison) labelReply(command commandgen.Command, paused *cache.Call) []byte {
+	if !paused.Cmd.Has(cache.QueriesLabels) {
+		return nil
+	}
+	c := command.Call(exactTable, x.plain.Layout())
+	c.DB, c.Now, c.Level = paused.DB, x.now, paused.Level
+	x.plain.Do(c)
+	return c.Reply.AppendTo(nil)
 }
 
 func (x *comparison) batchOf(s commandgen.Step) (batch *cache.Batch, calls []*cache.Call) {
