@@ -213,8 +213,10 @@ func TestTheReportKeepsOrNamesTheSettingsThatApplicationsNotice(t *testing.T) {
 	do(t, c, "CONFIG SET notify-keyspace-events E$ timeout 60 slowlog-log-slower-than -1 lua-time-limit 100")
 	_, err := c.Do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0", "locale-collate", "C")
 	require.NoError(t, err)
+	do(t, c, "CONFIG SET cf-bucket-size 4 ts-duplicate-policy last ts-compaction-policy avg:1M:7d;max:1h:0")
 	text := strings.Join(strings.Fields(report(t, address, patient)), " ")
 	for _, want := range []string{
+		"--cf-bucket-size 4", "--ts-duplicate-policy last", "--ts-compaction-policy 'avg:1M:7d;max:1h:0",
 		"--notify-keyspace-events '$E'", "--timeout 60", "--slowlog-log-slower-than -1", "pubsub 0 0 0'",
 		"busy-reply-threshold 100", "locale-collate C",
 	} {

@@ -18,6 +18,8 @@ var (
 		hash-max-listpack-entries hash-max-listpack-value set-max-intset-entries set-max-listpack-entries
 		set-max-listpack-value zset-max-listpack-entries zset-max-listpack-value hll-sparse-max-bytes
 		stream-node-max-entries stream-idmp-duration stream-idmp-maxsize bf-error-rate bf-initial-size
+		cf-initial-size cf-bucket-size cf-max-iterations cf-expansion-factor cf-max-expansions ts-retention-policy
+		ts-duplicate-policy ts-chunk-size-bytes ts-ignore-max-time-diff ts-ignore-max-val-diff ts-compaction-policy
 		search-default-dialect slowlog-log-slower-than slowlog-max-len latency-monitor-threshold`)
 
 	// namedSettings have no effect in Duva, or need the operator's decision, so the report only mentions them.
@@ -36,7 +38,7 @@ func SettingNames() []string {
 // A value from a server may reach the user's shell only if it matches one of these.
 var (
 	plainValue    = regexp.MustCompile(`^[\w.-]+$`)
-	quotableValue = regexp.MustCompile(`^[\w.$% -]*$`)
+	quotableValue = regexp.MustCompile(`^[\w.$%:; -]*$`)
 )
 
 // changedSettings returns the settings that differ from their defaults: as shell-quoted flags if Duva can keep them,
