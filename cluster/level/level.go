@@ -44,6 +44,7 @@ const FewMembers = 32
 //   - json.redisPathsLevel: a negative index before the start of a JSON array selects its first element, and a value is
 //     updated as often as a path matches it
 //   - script.versionLevel: scripts see the Redis version 8.8.0
+//   - script.wholeScoresLevel: scripts see all digits of a score from 2^52 to 2^62
 const (
 	// ConfiguredUsers records in the meta group which users the nodes' configurations have defined, so that an edit of
 	// the configuration takes effect at a restart.
