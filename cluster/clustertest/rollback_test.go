@@ -328,6 +328,10 @@ func runSurvivor(t *testing.T, snapshot int64, writes int, f func(t *testing.T, 
 		require.Equal(t, "+OK", w.talk(survivor).say("ACL SETUSER latecomer"))
 		w.pass(commitStored)
 		r.write([]*server{survivor}, writes)
+		w.Await("the survivor's disk, which a majority of followers can overtake", time.Second, func() bool {
+			view := survivor.report(1).View
+			return view.Durable == view.Last
+		})
 		if writes == 1 {
 			w.pass(commitStored)
 		}
