@@ -5,9 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
-	"duva/persist/rdb"
 	"duva/resp"
 )
 
@@ -38,9 +36,7 @@ func TestRestoreOfANewTypeStillFailsAtLevel12(t *testing.T) {
 	} {
 		tc := newTestClient(t)
 		tc.line(create)
-		it := tc.all.locate(0, new(tc.all.Layout().Key([]byte("k"))))
-		require.True(t, it.ok(), create)
-		args := [][]byte{[]byte("RESTORE"), []byte("copy"), []byte("0"), it.payload(new(rdb.Encoder))}
+		args := [][]byte{[]byte("RESTORE"), []byte("copy"), []byte("0"), []byte(tc.dumpOf("k"))}
 		restore := tc.table.Find(args)
 		assert.Contains(t, restore.Refusal(args, 12), "needs level 13", create)
 		for _, level := range []uint8{12, 13} {
