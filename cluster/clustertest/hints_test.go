@@ -173,3 +173,20 @@ func TestScenarioAWaiterOfAnotherNodeHurriesTheHints(t *testing.T) {
 		require.Equal(t, `["jobs" "a"]`, older.reply(0))
 	})
 }
+
+// A node announces its blocked clients less often while no other node has any.
+func TestScenarioANodeAnnouncesItsWaitersAsSoonAsItHearsOfARival(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		first, older, rival, pusher := w.talk(followers[0]), w.talk(followers[0]), w.talk(leader), w.talk(leader)
+		w.pass(time.Second)
+		first.send("BLPOP", "other", "0")
+		w.pass(2 * time.Millisecond)
+		older.send("BLPOP", "lock", "1")
+		w.pass(2 * time.Millisecond)
+		rival.send("BLPOP", "lock", "1")
+		w.pass(4 * time.Millisecond)
+		pusher.say("RPUSH lock token")
+		require.Equal(t, `["lock" "token"]`, older.reply(0))
+	})
+}

@@ -205,3 +205,18 @@ func TestTheMembersCanBeReadWhileTheServerRuns(t *testing.T) {
 		})
 	}
 }
+
+func TestScenarioAServerThatRestartsWhileItJoinsBecomesAMember(t *testing.T) {
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		s := w.newServer()
+		s.start()
+		w.Await("the first contact", time.Minute, func() bool { return s.member.Self().Repl != clusterID{} })
+		w.isolate(s)
+		w.pass(time.Second)
+		require.Len(t, w.topology().Members, 3)
+		s.crash(false)
+		clear(w.net.cuts)
+		s.start()
+		w.Await("a fourth member", time.Minute, func() bool { return len(w.topology().Members) == 4 })
+	})
+}

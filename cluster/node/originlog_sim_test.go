@@ -121,3 +121,30 @@ func TestALoadDoesNotReplaceAValueThatIsBeingWritten(t *testing.T) { // origin:O
 		}
 	})
 }
+
+// A loaded value may wait for the log behind other updates. If a client deletes its key meanwhile, it is outdated.
+func TestALoadThatWaitsForTheLogDoesNotOutliveADeletion(t *testing.T) { // origin:O4
+	o := nodetest.Options{Node: startLogged, Seeds: 10, Settings: withOrigin("ttl 1h")}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		for round := range 10 {
+			var keys []string
+			var clients []*nodetest.Pipeline
+			for i := range 8 {
+				keys = append(keys, fmt.Sprint("row:", round, ":", i))
+				w.Origin.Change(keys[i])
+				clients = append(clients, w.Pipeline([]string{"GET", keys[i]}))
+			}
+			for _, key := range keys {
+				w.RunFor(w.UpTo(time.Millisecond))
+				w.Origin.Change(key)
+				clients = append(clients, w.Pipeline([]string{"DEL", key}))
+			}
+			for _, p := range clients {
+				p.Wait()
+			}
+			for _, key := range keys {
+				assert.Equal(t, []string{`"v2"`}, w.Pipeline([]string{"GET", key}).Wait(), key)
+			}
+		}
+	})
+}
