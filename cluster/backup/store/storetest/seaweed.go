@@ -40,6 +40,10 @@ func StartSeaweed(t testing.TB) config.S3 {
 	endpoint := "http://" + porttest.Address(ports[3])
 	await(t, http.MethodGet, endpoint+"/"+Bucket, http.StatusForbidden)
 	await(t, http.MethodPost, "http://"+porttest.Address(ports[2])+"/buckets/"+Bucket+"/", http.StatusCreated)
+	// Once a new master has its first volume, it warms up, and assigns no more space for over ten seconds.
+	for range 2 {
+		await(t, http.MethodGet, "http://"+porttest.Address(ports[0])+"/dir/assign?collection="+Bucket, http.StatusOK)
+	}
 	return Settings(t, endpoint, KeyID, Secret)
 }
 
