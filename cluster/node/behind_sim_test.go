@@ -183,14 +183,17 @@ func (c *fakeCluster) repeatAtLevel4(shard int, command, instead string) {
 
 // A database has no lists. It must not receive an empty value instead. A RENAME in an entry of level 4 is not refused.
 func TestAValueThatTheOriginCannotHaveIsSetAside(t *testing.T) { // origin:O9
-	var c *fakeCluster
+	var members sync.Map // *node.Node -> *fakeCluster
 	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
-		c = newFakeCluster(sys, cfg, ports, node.New)
+		c := newFakeCluster(sys, cfg, ports, node.New)
 		c.late = 40 * time.Millisecond
+		members.Store(c.node, c)
 		return c.node
 	}
 	o := nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 10, Node: start}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		value, _ := members.LoadAndDelete(w.Node)
+		c := value.(*fakeCluster)
 		waitForLog(w)
 		d := w.Direct()
 		assert.Contains(t, d.Do("RPUSH", "{a}row:list", "x").String(), "-ORIGIN refused")
