@@ -19,7 +19,7 @@ const maxDatabases = 16384
 type rebuilt struct {
 	*node.Offline
 	row
-	corrected bool // the only damage to its snapshot was in one byte
+	corrected bool // all damage to its snapshot was corrected
 }
 
 // recoverShard writes a shard using the first of its routes (a snapshot plus log entries) that works. It returns only

@@ -13,25 +13,33 @@ import (
 	"duva/persist/vfs"
 )
 
-// A damaged RDB file is salvaged in three ways, none of which modifies it. A single damaged byte is located from the
-// file's checksum and corrected, even if it is in a length field or a compression dictionary. For other damage, each
-// compressed value or block of keys with a bad checksum is skipped. If the next item cannot be found, the rest of the
-// file is ignored.
+// A damaged RDB file is salvaged in three ways, none of which modifies it. Checksums locate and correct one flipped bit
+// in each block of keys, and then one damaged byte anywhere, even in a length field. For other damage, each compressed
+// value or block with a bad checksum is skipped. If the next item cannot be found, the rest of the file is ignored.
 
-// maxNamed is the number of lost keys that the report lists for each file. The rest are only counted.
+// maxNamed is the number of lost keys that the report lists for each file; the rest are only counted. It also limits the
+// number of blocks that are corrected.
 const maxNamed = 1000
 
 // salvage calls use with an RDB file built from the usable parts of file, and reports the damage.
 func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (survey, error) {
 	s := file.survey(&r.progress)
-	if !s.intact() {
-		// A read error can be ignored here: it leaves mask at 0, and the survey has already recorded it.
-		if offset, mask, _ := rdb.FlippedBits(r.progress.reading(file.whole())); mask != 0 {
+	correct := func(flips ...rdb.Flip) {
+		for _, flip := range flips {
 			r.problem("%s has a damaged byte at offset %d, which was corrected using the checksum: check the disk",
-				name, offset)
-			file.File = correctedFile{file.File, offset, mask}
-			s = file.survey(&r.progress)
-			s.corrected = s.intact()
+				name, flip.Offset)
+		}
+		file.File = correctedFile{file.File, flips}
+		s = file.survey(&r.progress)
+		s.corrected = s.intact()
+	}
+	if len(s.flips) > 0 {
+		correct(s.flips...)
+	}
+	if !s.intact() {
+		// A read error can be ignored here: it leaves the mask at 0, and the survey has already recorded it.
+		if flip, _ := rdb.FlippedBits(r.progress.reading(file.whole())); flip.Mask != 0 {
+			correct(flip)
 		}
 	}
 	err := use(file.usable(s))
@@ -55,18 +63,19 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 	return s, err
 }
 
-// correctedFile is a file that has some bits of one byte inverted when it is read.
+// correctedFile is a file that has some bits inverted when it is read.
 type correctedFile struct {
 	vfs.File
-	offset int64
-	mask   byte
+	flips []rdb.Flip
 }
 
 // ReadAt implements io.ReaderAt.
 func (f correctedFile) ReadAt(p []byte, from int64) (int, error) {
 	n, err := f.File.ReadAt(p, from)
-	if i := f.offset - from; 0 <= i && i < int64(n) {
-		p[i] ^= f.mask
+	for _, flip := range f.flips {
+		if i := flip.Offset - from; 0 <= i && i < int64(n) {
+			p[i] ^= flip.Mask
+		}
 	}
 	return n, err
 }
@@ -81,9 +90,10 @@ type survey struct {
 	orphans    map[int64]bool // offsets of the intact pieces of a container that also has a damaged piece
 	lost       int            // number of lost keys
 	named      []string       // the first maxNamed lost keys
+	flips      []rdb.Flip     // would correct damaged blocks
 	lastLost   string
 	damage     error // the error that stopped the reading
-	corrected  bool  // the file is intact after correcting one byte
+	corrected  bool  // the file is intact after corrections
 }
 
 func (s *survey) intact() bool { return s.damage == nil && s.lost == 0 }
@@ -132,6 +142,9 @@ func (d dump) survey(p *progress) survey {
 func (s *survey) lose(e *rdb.Event, earlier []int64) {
 	for _, offset := range earlier {
 		s.orphans[offset] = true
+	}
+	if e.Loss != nil && e.Loss.Flip.Mask != 0 && len(s.flips) < maxNamed {
+		s.flips = append(s.flips, e.Loss.Flip)
 	}
 	if s.lost == 0 {
 		s.beforeLoss = s.usable

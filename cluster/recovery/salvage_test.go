@@ -250,3 +250,18 @@ func TestADamagedDictionaryCostsNoOtherBlock(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlippedBitInEachBlockCostsNoKey(t *testing.T) {
+	file, _ := snapshotInBlocks(t, 3000)
+	want, _, _ := recovered(t, file)
+	random, offsets := rand.New(rand.NewPCG(1, 2)), blockOffsets(t, file)
+	require.Greater(t, len(offsets), 3)
+	for i, end := range offsets[1:] {
+		const framing = 16 // more than the bytes before or after a block's value
+		file = damaged(file, offsets[i]+framing+random.IntN(end-offsets[i]-2*framing), 1<<random.IntN(8))
+	}
+	got, _, problems := recovered(t, damaged(file, len(file)-1, 0xff))
+	require.Equal(t, len(want), len(got), problems)
+	assert.Equal(t, want, got)
+	assert.Equal(t, len(offsets), strings.Count(problems, "was corrected"))
+}

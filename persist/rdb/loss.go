@@ -11,6 +11,8 @@ type Loss struct {
 	Remedy  string // why the value can't be loaded, and how to change that; "" if its type is unsupported
 	Partial bool   // the key is loaded, but its members' TTLs are lost
 	Keyless bool   // the data belongs to no key, such as a search index
+
+	Flip Flip // corrects a damaged block, if a single bit explains its checksum
 }
 
 // Lose returns the Loss of data in a KindModule event.
