@@ -220,7 +220,8 @@ func (c *client) hamper(sync time.Duration, linkRate int) {
 		c.site.pause(pollPeriod)
 	}
 	c.site.hamper(c.follower, 0, 0)
-	c.site.pause(sync) // the last slow one may just have begun, and the others ignore the follower's limit until it ends
+	// A slow flush, which can take two syncs, may just have begun. The others ignore the follower's limit until it ends.
+	c.site.pause(2 * sync)
 	c.awaitReady()
 }
 
