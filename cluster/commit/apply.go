@@ -148,7 +148,7 @@ func (p *Pipeline) open(e *Entry) {
 		data = p.applyTexts(data)
 	}
 	own := p.take(c.id)
-	c.logged = cache.Logged{Index: e.Index, Sender: own.parts.first != nil || slices.Contains(p.unclear[:], c.id)}
+	c.logged = cache.Logged{Index: e.Index, Sender: own.parts.first != nil || p.takeUnclear(c.id)}
 	if p.Cluster != nil {
 		c.logged.Shard, c.logged.Shared = uint16(p.Number), true
 	}

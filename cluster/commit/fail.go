@@ -1,6 +1,8 @@
 package commit
 
 import (
+	"slices"
+
 	"duva/cache"
 	"duva/cluster/commit/entry"
 )
@@ -182,4 +184,14 @@ func (p *Pipeline) reliefJudge(judge Judge) Judge {
 		}
 		return judge(c)
 	}
+}
+
+// takeUnclear removes an entry's id from p.unclear, and reports whether it was there. A replica that is removed and
+// added again applies the entry a second time, and must not send its messages again.
+func (p *Pipeline) takeUnclear(id uint64) bool {
+	i := slices.Index(p.unclear[:], id)
+	if i >= 0 {
+		p.unclear[i] = 0
+	}
+	return i >= 0
 }
