@@ -130,16 +130,17 @@ func (p *process) noteHead(shard int, now time.Duration) {
 	p.headed[shard] = cmp.Or(p.headed[shard], now)
 }
 
-// justHeardHead reports whether the server has just learned the last message of a shard for the first time, either from
-// the leader or by becoming the leader. The latter leaves no trace, so it counts for the next disconnection.
-func (s *server) justHeardHead() bool {
+// lackedHead reports whether the server has not learned the last message of any shard yet, or has just learned one for
+// the first time, either from the leader or by becoming the leader. The latter leaves no trace, so it counts for the
+// next disconnection.
+func (s *server) lackedHead() bool {
 	for _, r := range s.member.Audit().Groups {
 		if shard := groups.Shard(r.Group); shard >= 0 && r.View.Settled {
 			s.process.noteHead(shard, s.w.Elapsed())
 		}
 	}
 	recent := func(at time.Duration) bool { return s.w.Elapsed() <= s.runsAfter(at)+closeTime }
-	return slices.ContainsFunc(slices.Collect(maps.Values(s.process.headed)), recent)
+	return s.process.headed == nil || slices.ContainsFunc(slices.Collect(maps.Values(s.process.headed)), recent)
 }
 
 // noteFrame records a frame that the server's current process has received.
@@ -274,7 +275,7 @@ func (d *disconnections) needless() string {
 
 // excuses returns the messages that would justify s, a running member, in disconnecting a subscriber now.
 func (d *disconnections) excuses(s *server) (all []excuse) {
-	here, headed := s.process, s.justHeardHead()
+	here, headless := s.process, s.lackedHead()
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	// After the random faults, if every server has a replica of every shard, the log delivers the messages of a node
 	// that is cut off.
@@ -290,7 +291,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.writes && m.at <= here.snapshot:
 			why = "a snapshot may have replaced a message"
-		case m.writes && m.at < here.began && headed:
+		case m.writes && m.at < here.began && headless:
 			why = "only a leader can tell a new process which messages are older than it"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber on this process can see a gap
 		case m.at >= here.began && m.at < d.w.Elapsed()-here.age():
