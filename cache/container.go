@@ -178,7 +178,7 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 			o.it.compressChanges(v)
 		}
 		if o.quiet {
-			s.changedQuietly(c.DB, k)
+			s.changedQuietly(s.store(k), c.DB, k)
 		} else {
 			s.changed(c, k)
 		}

@@ -234,7 +234,14 @@ func (s *Space) hears(c *Call, k *Key) bool {
 
 // eventIn is event for another database. The owner of the first key keeps all events of a call, so they stay in order.
 func (s *Space) eventIn(c *Call, db int, k *Key, class EventClass, name string) {
-	if s.store(k).notify&class != 0 && s.hears(c, k) {
+	if s.store(k).notify&class != 0 {
+		s.addEvent(c, db, k, name)
+	}
+}
+
+// addEvent is separate from eventIn so that a write without subscribers does not pay for its large stack frame.
+func (s *Space) addEvent(c *Call, db int, k *Key, name string) {
+	if s.hears(c, k) {
 		st := s.store(&c.Keys[0])
 		e := Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed, Step: c.Step}
 		e.Logged.Index, e.Logged.Call = c.Logged.Index, c.Logged.Call

@@ -94,7 +94,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	if s.fences(c) {
 		return NoReplicas
 	}
-	if c.Cmd.Level != 0 && c.Cmd.Flags&Write != 0 && s.HasOrigins() && s.lasting(c) {
+	if c.Cmd.Level != 0 && s.HasOrigins() && c.Cmd.Flags&Write != 0 && s.lasting(c) {
 		return Lasting
 	}
 	needs := c.Cmd.Flags&DenyOOM != 0

@@ -47,8 +47,8 @@ func (s *Space) changed(c *Call, k *Key) { s.changedIn(c, c.DB, k) }
 
 // changedIn is changed for a key in another database.
 func (s *Space) changedIn(c *Call, db int, k *Key) {
-	s.changedQuietly(db, k)
 	st := s.store(k)
+	s.changedQuietly(st, db, k)
 	if st.origins != nil && db == 0 {
 		s.overwritten(c, k)
 	}
@@ -59,8 +59,7 @@ func (s *Space) changedIn(c *Call, db int, k *Key) {
 
 // changedQuietly is changedIn for a change of which clients that watch the key or keep a copy learn nothing: Redis does not
 // count those of groups of consumers.
-func (s *Space) changedQuietly(db int, k *Key) {
-	st := s.store(k)
+func (s *Space) changedQuietly(st *store, db int, k *Key) {
 	if len(st.jobs) > 0 {
 		st.keyChanged(k)
 	}
