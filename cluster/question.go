@@ -212,7 +212,7 @@ func (a *memberActor) answer(q asked) {
 			return
 		}
 		if out.Leader == "" && a.topo.Version != 0 {
-			out.Refusal = "the cluster has no leader: a majority of its members must run with their data before it accepts a node"
+			out.Refusal = leaderless
 		}
 	case askRun:
 		if out.Leader == "" {
