@@ -357,6 +357,9 @@ func (w *World) run() {
 	if w.Plan.Volatile && !w.OneIn(4) { // such a cluster takes seconds to form, and most faults should strike later
 		w.until(restWithin, w.unsettled)
 	}
+	if w.Plan.OddPolicies { // a server's policy protects no key before that server is a member
+		w.until(restWithin, w.unsettled)
+	}
 	w.registers = registers{w: w, calls: make([][]replicatest.Call, w.Plan.Keys)}
 	for i := range w.Plan.Hoarders { // they would evict keys of the private clients
 		name := "hoarder" + strconv.Itoa(i)
